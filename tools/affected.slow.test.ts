@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { ownPrograms, packageNames } from '@corral/kit';
+import { builtinPrograms, packageNames } from '@corral/kit';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { chooseBase, projectDirectories } from './affected.js';
 
@@ -165,7 +165,7 @@ describe('the project graph', () => {
   it('leads from the e2e tests to every program of a cluster', () => {
     const known = closureOf('e2e');
 
-    expect(ownPrograms.filter((program) => !known.has(program.package))).toEqual([]);
+    expect(builtinPrograms.filter((program) => !known.has(program.package))).toEqual([]);
   });
 
   it('lists all packages of the store in the input "store-program"', () => {

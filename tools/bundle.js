@@ -12,8 +12,8 @@ import { join, parse, relative } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
 import { rolldown } from 'rolldown';
-import { asFunction } from '../packages/kit/dist/bundle/bundled.js';
-import { ownPrograms } from '../packages/kit/dist/bundle/own-programs.js';
+import { wrapBundleCode } from '../packages/kit/dist/bundle/bundled.js';
+import { builtinPrograms } from '../packages/kit/dist/bundle/own-programs.js';
 import {
   bcryptInside,
   engineClientInside,
@@ -26,9 +26,9 @@ import { isCurrent, touchedFor } from './current-bundle.js';
 
 const packagesFolder = join(import.meta.dirname, '../packages');
 const programs = Object.fromEntries(
-  ownPrograms.map((own) => [own.name, `${own.package}/dist/${own.main}.js`]),
+  builtinPrograms.map((own) => [own.name, `${own.package}/dist/${own.main}.js`]),
 );
-const compiled = ownPrograms.flatMap(({ name, isCompiled }) => (isCompiled ? [name] : []));
+const compiled = builtinPrograms.flatMap(({ name, isCompiled }) => (isCompiled ? [name] : []));
 const tools = ['bundle.js', 'bundle-plugins.js', 'compile-program.js', 'current-bundle.js'].map(
   (name) => join(import.meta.dirname, name),
 );
@@ -138,7 +138,7 @@ async function bundleCompiled(name, folder, input, inputsOf) {
   // What is ASCII is read sooner.
   const escaped = (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`;
   const code = readFileSync(file, 'utf8').replace(/[^\0-\x7f]/g, escaped);
-  writeFileSync(file, asFunction(endsSoon.has(name) ? requiringLate(code) : code));
+  writeFileSync(file, wrapBundleCode(endsSoon.has(name) ? requiringLate(code) : code));
   // Sources that are compiled meanwhile may not be in it, and have to count as newer.
   utimesSync(file, begin, begin);
   const modules = output.flatMap((chunk) => ('moduleIds' in chunk ? chunk.moduleIds : []));

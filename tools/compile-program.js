@@ -11,7 +11,7 @@ import v8 from 'node:v8';
 import { freePorts } from '../packages/kit/dist/testing/free-port.js';
 import { ClusterState } from '../packages/cluster/dist/model/home/state.js';
 import { makePlan } from '../packages/cluster/dist/model/make-plan/plan.js';
-import { encodeCompiled, readBundle } from '../packages/kit/dist/bundle/bundled.js';
+import { encodeCodeCache, readBundle } from '../packages/kit/dist/bundle/bundled.js';
 
 /**
  * What a program is asked to do: it ends by itself, or when that is done. Of one that is not here only the
@@ -55,7 +55,7 @@ const bundled = readBundle(pathToFileURL(`${folder}/`));
 v8.setFlagsFromString = () => undefined;
 process.on('exit', () => {
   const code = bundled.script.createCachedData();
-  writeFileSync(join(folder, 'main.compiled'), encodeCompiled(bundled.source, code));
+  writeFileSync(join(folder, 'main.compiled'), encodeCodeCache(bundled.source, code));
 });
 await (work[name] ?? (() => run(['--help'])))();
 

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { asFunction, encodeCompiled, readBundle } from '@corral/kit/bundled';
+import { wrapBundleCode, encodeCodeCache, readBundle } from '@corral/kit/bundled';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { isCurrent, touchedFor } from './current-bundle.js';
 
@@ -20,9 +20,9 @@ beforeEach(() => {
   put('input', '', 999);
   put('tool.js', '', 999);
   put('inputs.json', '["./input"]', 1_000);
-  put('main.cjs', asFunction(''), 1_000);
+  put('main.cjs', wrapBundleCode(''), 1_000);
   const { source, script } = readBundle(pathToFileURL(`${path}/`))!;
-  put('main.compiled', encodeCompiled(source, script.createCachedData()), 1_000);
+  put('main.compiled', encodeCodeCache(source, script.createCachedData()), 1_000);
   put('launch.cjs', '', 1_000);
 });
 

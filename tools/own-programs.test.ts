@@ -2,7 +2,7 @@
 // them: manifests, what npm links, and the Dockerfile.
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { componentImages, ownPrograms } from '@corral/kit';
+import { componentImages, builtinPrograms } from '@corral/kit';
 import { expect, it } from 'vitest';
 
 const root = join(import.meta.dirname, '..');
@@ -25,16 +25,16 @@ it('every program of packages/kit/src/bundle/own-programs.ts is where it has to 
         problems.push(`${place} has in "bin" what is not in the table: ${name}`);
     }
   };
-  const commands = ownPrograms.filter(({ place }) =>
+  const commands = builtinPrograms.filter(({ place }) =>
     ['everywhere', 'installation'].includes(place),
   );
   const laidOut = ['corral', ...commands.map(({ name }) => name)];
   compare('', new Map(laidOut.map((name) => [name, `dist/bin/${name}`])));
-  for (const home of new Set(ownPrograms.map((own) => own.package))) {
+  for (const home of new Set(builtinPrograms.map((own) => own.package))) {
     const own = commands.filter((one) => one.package === home);
     compare(`packages/${home}`, new Map(own.map(({ name }) => [name, `bin/${name}.js`])));
   }
-  for (const { name, package: home, main } of ownPrograms) {
+  for (const { name, package: home, main } of builtinPrograms) {
     for (const path of [`packages/${home}/bin/${name}.js`, `packages/${home}/src/${main}.ts`]) {
       if (!existsSync(join(root, path))) problems.push(`${path} is not there, which is ${name}`);
     }

@@ -17,17 +17,17 @@ import {
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { rolldown } from 'rolldown';
-import { programsAt } from '../packages/kit/dist/bundle/own-programs.js';
+import { programNamesIn } from '../packages/kit/dist/bundle/own-programs.js';
 import { bcryptInside, engineClientInside, smallEngineClient } from './bundle-plugins.js';
 import { collectTypes } from './package-types.js';
 
 const top = join(import.meta.dirname, '..');
 const out = join(top, 'dist');
 const compiled = (path) => join(top, 'packages', path);
-const programs = programsAt('everywhere', 'installation');
+const programs = programNamesIn('everywhere', 'installation');
 /** Only nodes have them as commands: a machine has its own. */
-const programsOnNodes = programsAt('process nodes');
-const programsInImages = programsAt('component image');
+const programsOnNodes = programNamesIn('process nodes');
+const programsInImages = programNamesIn('component image');
 /** What other programs import; `exports` of package.json names the same. */
 const library = {
   index: 'cluster/dist/index.js',

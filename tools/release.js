@@ -19,7 +19,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { ownPrograms } from '../packages/kit/dist/bundle/own-programs.js';
+import { builtinPrograms } from '../packages/kit/dist/bundle/own-programs.js';
 
 const top = join(import.meta.dirname, '..');
 /** People fetch them before they have seen anything. */
@@ -86,7 +86,7 @@ function addNode(folder, processor) {
 
 /** Keeps V8's work on the programs, which counts for the Node that did it. This machine can run one of the two. */
 function compile(folder, processor) {
-  const names = ownPrograms.flatMap(({ name, isCompiled }) => (isCompiled ? [name] : []));
+  const names = builtinPrograms.flatMap(({ name, isCompiled }) => (isCompiled ? [name] : []));
   const programs = join(folder, 'dist/programs');
   if (processor === process.arch) {
     const words = [join(top, 'tools/bundle.js'), '--out', programs, ...names];

@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { listAbandoned } from '@corral/kit/temporary';
+import { listAbandonedTempDirs } from '@corral/kit/temporary';
 import { expect, it, onTestFinished } from 'vitest';
 
 it.each([
@@ -28,5 +28,5 @@ it.each([
   const folder = stdout.trim();
   expect(folder.startsWith(`${outside}/corral-work.`)).toBe(true);
   expect(existsSync(folder)).toBe(stays);
-  expect(listAbandoned({ TMPDIR: outside })).toEqual(stays ? [folder] : []);
+  expect(listAbandonedTempDirs({ TMPDIR: outside })).toEqual(stays ? [folder] : []);
 });

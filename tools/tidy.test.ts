@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 import { packageNames } from '@corral/kit';
-import { neededNode } from '@corral/kit/needed-node';
+import { nodeVersionMin } from '@corral/kit/needed-node';
 import { describe, expect, it } from 'vitest';
 import { circles, folderImports, importsOf } from './import-circles.js';
 
@@ -68,9 +68,9 @@ describe('files', () => {
   it('every package, the first page and the commands say which Node is needed', () => {
     const manifests = tracked.filter((path) => /^(packages\/[^/]+\/)?package\.json$/.test(path));
     for (const path of manifests)
-      expect(json(path)['engines'], path).toEqual({ node: `>=${neededNode}` });
+      expect(json(path)['engines'], path).toEqual({ node: `>=${nodeVersionMin}` });
     for (const path of ['README.md', 'packages/cli/bin/corral'])
-      expect(read(path), path).toContain(`Node ${neededNode} or later`);
+      expect(read(path), path).toContain(`Node ${nodeVersionMin} or later`);
   });
 
   it('tools load built files that have a source', () => {

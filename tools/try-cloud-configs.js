@@ -6,7 +6,7 @@ import { basename, join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { parseUserData, substitute } from '@corral/cloudinit';
 import { Cluster, readCloudConfig } from '@corral/cluster';
-import { programsAt } from '@corral/kit';
+import { programNamesIn } from '@corral/kit';
 
 /** @typedef {import('@corral/cluster').CloudConfigFile} CloudConfigFile */
 /** @typedef {{ readonly central: number, readonly workers: number, readonly role: 'central' | 'worker' }} Place */
@@ -18,7 +18,7 @@ const places = {
   'CENTRAL 3': { central: 3, workers: 0, role: 'central' },
   WORKER: { central: 1, workers: 1, role: 'worker' },
 };
-const own = new Set(programsAt('everywhere'));
+const own = new Set(programNamesIn('everywhere'));
 const limitMs = 60_000;
 const usage = `usage: node tools/try-cloud-configs.js DIRECTORY [--units] [FILTER...]
 

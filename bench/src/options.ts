@@ -1,6 +1,6 @@
 // The command line of the benchmarks.
 import { parseArgs } from 'node:util';
-import { argumentsMessage } from '@corral/kit';
+import { parseArgsErrorMessage } from '@corral/kit';
 import type { Row } from './row.js';
 import { rows } from './rows.js';
 
@@ -114,5 +114,5 @@ function whole(name: string, text: string): number {
 
 /** What was wrong with the words, and where to read on. */
 export function usageError(error: unknown): string {
-  return `${argumentsMessage(error)}\nSee npm run bench -- --help\n`;
+  return `${parseArgsErrorMessage(error)}\nSee npm run bench -- --help\n`;
 }

@@ -4,8 +4,8 @@ import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
-import { shellWord } from '@corral/kit';
-import { realEtcds } from '@corral/kit/testing';
+import { shellQuote } from '@corral/kit';
+import { findRealEtcds } from '@corral/kit/testing';
 import { held } from './children.js';
 import { isLeader, serves, until } from './http.js';
 import type { Api } from './http.js';
@@ -69,7 +69,7 @@ const leaderWaitMs = 20_000;
 
 /** The newest real etcd on PATH that has this API. */
 export function newestEtcdWith(api: Api): Side | undefined {
-  const found = realEtcds(searchPath).find(({ hasV2 }) => api === 'v3' || hasV2);
+  const found = findRealEtcds(searchPath).find(({ hasV2 }) => api === 'v3' || hasV2);
   if (found === undefined) return undefined;
   const { version, hasV2, path } = found;
   const program = join(path.slice(0, path.indexOf(delimiter)), 'etcd');
@@ -177,7 +177,7 @@ export class Trio implements AsyncDisposable {
     const lost = new AbortController();
     const unwatch = this.members.map(({ name, child }) => {
       const onExit = (code: number | null, signal: string | null): void => {
-        const command = child?.spawnargs.map(shellWord).join(' ') ?? '';
+        const command = child?.spawnargs.map(shellQuote).join(' ') ?? '';
         const what = `${name} of ${this.side.name} ended with ${code ?? signal} before it served`;
         lost.abort(new Error(`${what}. To see why, run it yourself: ${command}`));
       };

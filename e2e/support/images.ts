@@ -4,14 +4,14 @@ import { buildImages, removeImages } from '@corral/images';
 import type { Engine, ImageTarget } from '@corral/images';
 import { findEngine } from '@corral/images/engine';
 import { extract } from '@corral/images/tar';
-import { tellNotTested } from '@corral/kit/testing';
+import { reportNotTested } from '@corral/kit/testing';
 import { afterAll, beforeAll } from 'vitest';
 
 /** Without an engine, prints the reason. */
 export async function engineForImages(): Promise<Engine | undefined> {
   const found = await findEngine(process.env);
   if (found.engine === undefined)
-    tellNotTested(`images are not tested here: ${found.error.message}`);
+    reportNotTested(`images are not tested here: ${found.error.message}`);
   return found.engine;
 }
 

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { Writable } from 'node:stream';
 import { isDeepStrictEqual } from 'node:util';
 import { checkHistory } from '@corral/checker';
-import { Cluster, chooseRuntime, endAbandoned, removeTemporary } from '@corral/cluster';
+import { Cluster, chooseRuntime, endAbandoned, removeTempDir } from '@corral/cluster';
 import type {
   ClusterSpec,
   ClusterStatus,
@@ -20,7 +20,7 @@ import type {
 } from '@corral/cluster';
 import { EtcdClient } from '@corral/etcd-client';
 import { poll, systemClock } from '@corral/kit';
-import { tellNotTested } from '@corral/kit/testing';
+import { reportNotTested } from '@corral/kit/testing';
 
 /** What can run here: the suite is written against the facade only. */
 export const runtimes = await runtimesHere();
@@ -228,7 +228,7 @@ async function sweep(): Promise<void> {
     const home = join(tmpdir(), name);
     // What is mounted there keeps a cluster from being removed, not from being ended.
     await endAbandoned(home).catch(() => undefined);
-    await removeTemporary(home);
+    await removeTempDir(home);
   }
 }
 
@@ -287,7 +287,7 @@ class Collector extends Writable {
 async function runtimesHere(): Promise<readonly RuntimeKind[]> {
   const { runtime, why } = await chooseRuntime(process.env);
   if (runtime === 'docker') return ['process', 'docker'];
-  tellNotTested(`containers are not tested here: ${why}`);
+  reportNotTested(`containers are not tested here: ${why}`);
   return ['process'];
 }
 

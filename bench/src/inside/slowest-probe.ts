@@ -79,7 +79,7 @@ await around(proposals, 'Proposals.takeQueued', (run: () => readonly Uint8Array[
   }
   return commands;
 });
-await around('kv-raft/dist/member/proposer.js', 'Proposer.take', (run, [, commands]: Taken) => {
+await around('kv-raft/dist/member/proposer.js', 'Proposer.receive', (run, [, commands]: Taken) => {
   for (const data of commands) {
     const id = readRequestId(data);
     mark(markKind.arrived, id.session, id.sequence);

@@ -8,7 +8,7 @@ import type { Frame, Stack } from './trace.js';
 const stops = [
   ['kv-raft/dist/member/proposals.js', 'Proposals.add'],
   ['kv-raft/dist/peer/link.js', 'Link.send'],
-  ['kv-raft/dist/member/proposer.js', 'Proposer.take'],
+  ['kv-raft/dist/member/proposer.js', 'Proposer.receive'],
   ['raft/dist/log.js', 'Log.push'],
   ['kv-raft/dist/member/save-queue.js', 'SaveQueue.add'],
   ['kv-raft/dist/disk/wal.js', 'Wal.save'],
@@ -17,7 +17,7 @@ const stops = [
   ['mvcc/dist/keyspace/chunk.js', 'Chunk.replace'],
   ['kv-raft/dist/member/proposals.js', 'Proposals.settle'],
   ['kv-raft/dist/api/v3/message-encoder.js', 'MessageEncoder.encode'],
-  ['grpc/dist/sender.js', 'Sender.answer'],
+  ['grpc/dist/sender.js', 'Sender.sendResponse'],
 ] as const;
 
 const seen: Stack[] = [];

@@ -7,14 +7,14 @@ import { request } from 'node:https';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { poll, systemClock } from '@corral/kit';
-import { freePorts, makeAuthority } from '@corral/kit/testing';
+import { freePorts, createTestAuthority } from '@corral/kit/testing';
 
 const folder = mkdtempSync('envtest-');
 const [clientPort, peerPort, port] = await freePorts(3);
 const etcdUrl = `http://127.0.0.1:${clientPort}`;
-const serving = makeAuthority(folder, 'serving');
+const serving = createTestAuthority(folder, 'serving');
 serving.issue('apiserver');
-const users = makeAuthority(folder, 'client-cert-auth-ca');
+const users = createTestAuthority(folder, 'client-cert-auth-ca');
 const admin = users.issue('admin', { groups: ['system:masters'] });
 const ann = users.issue('ann', { groups: ['cooks', 'guests'] });
 const accounts = join(folder, 'sa-signer.key');

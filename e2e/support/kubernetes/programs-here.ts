@@ -1,6 +1,6 @@
 // For tests that need the programs of Kubernetes.
 import { errorMessage } from '@corral/kit';
-import { tellNotTested } from '@corral/kit/testing';
+import { reportNotTested } from '@corral/kit/testing';
 import { findPrograms } from '@corral/kubernetes';
 import type { Programs } from '@corral/kubernetes';
 
@@ -9,7 +9,7 @@ export function programsHere(wanted: Parameters<typeof findPrograms>[1]): Progra
   try {
     return findPrograms(process.env, wanted);
   } catch (error) {
-    tellNotTested(
+    reportNotTested(
       `Kubernetes is not tested here: ${errorMessage(error)}; conda-forge's kubernetes-server has it`,
     );
     return undefined;

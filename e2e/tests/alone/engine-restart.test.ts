@@ -3,7 +3,7 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { poll, systemClock } from '@corral/kit';
-import { tellNotTested } from '@corral/kit/testing';
+import { reportNotTested } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { keeperOf } from '../../support/on-engine.js';
 import { World, centralNames, runtimes } from '../../support/world.js';
@@ -11,7 +11,9 @@ import { World, centralNames, runtimes } from '../../support/world.js';
 const engine = process.env['CORRAL_TEST_ENGINE'];
 const canRestart = engine !== undefined && runtimes.includes('docker');
 if (engine === undefined && runtimes.includes('docker')) {
-  tellNotTested('the engine is not restarted here: CORRAL_TEST_ENGINE names no program that does');
+  reportNotTested(
+    'the engine is not restarted here: CORRAL_TEST_ENGINE names no program that does',
+  );
 }
 
 /** Its own pid is in the file that dockerd writes. */

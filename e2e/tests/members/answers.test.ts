@@ -2,7 +2,7 @@
 // that was recorded.
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { realEtcds, tellNotTested } from '@corral/kit/testing';
+import { findRealEtcds, reportNotTested } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { faultsOf, isComparable, playAll } from '../../tools/answers/compare.js';
 import { ourServers, realEtcd } from '../../tools/answers/servers.js';
@@ -10,11 +10,11 @@ import { ourServers, realEtcd } from '../../tools/answers/servers.js';
 /** `npm run answers -- --record` with this one, which tools/newer-etcd.sh gets, makes recorded/ anew. */
 const recordedVersion = '3.5.30';
 
-const [newest] = realEtcds(process.env['PATH'] ?? '');
+const [newest] = findRealEtcds(process.env['PATH'] ?? '');
 const real = newest !== undefined && isComparable(newest.version) ? newest : undefined;
 if (real === undefined) {
   const found = newest === undefined ? 'there is none' : `there is ${newest.version}`;
-  tellNotTested(`answers beside a real etcd, which takes 3.5 or later: ${found}`);
+  reportNotTested(`answers beside a real etcd, which takes 3.5 or later: ${found}`);
 }
 
 const folder = join(import.meta.dirname, '../../tools/answers');

@@ -1,6 +1,6 @@
 // Authentication on the cluster of a bare `corral up`, through `corral etcdctl` and through the printed addresses. The
 // tests of this file are one story, in order.
-import { apiOf } from '@corral/etcd-client/which-api';
+import { selectApi } from '@corral/etcd-client/which-api';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DefaultCluster } from '../../support/default-cluster.js';
 import type { Ran, RunOptions } from '../../support/default-cluster.js';
@@ -14,7 +14,7 @@ afterAll(() => cluster[Symbol.asyncDispose]());
 /** With longer timeouts: on a busy machine, hashing a password takes longer than etcdctl waits. */
 function etcdctl(line: string, options?: RunOptions): Promise<Ran> {
   const words = line.split(' ');
-  const isV2 = apiOf(words, options?.variables?.['ETCDCTL_API']) === '2';
+  const isV2 = selectApi(words, options?.variables?.['ETCDCTL_API']) === '2';
   const limits = isV2 ? ['--timeout=60s', '--total-timeout=60s'] : ['--command-timeout=60s'];
   return cluster.run(['corral', 'etcdctl', ...limits, ...words], options);
 }

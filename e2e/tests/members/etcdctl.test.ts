@@ -1,12 +1,12 @@
 // `corral etcdctl` on the cluster of a bare `corral up`, which serves the v2 and the v3 API from separate stores.
 import { existsSync } from 'node:fs';
-import { tellNotTested } from '@corral/kit/testing';
+import { reportNotTested } from '@corral/kit/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DefaultCluster } from '../../support/default-cluster.js';
 import type { Ran, RunOptions } from '../../support/default-cluster.js';
 
 const realEtcdctl = '/usr/bin/etcdctl';
-if (!existsSync(realEtcdctl)) tellNotTested(`etcd's etcdctl under corral run: no ${realEtcdctl}`);
+if (!existsSync(realEtcdctl)) reportNotTested(`etcd's etcdctl under corral run: no ${realEtcdctl}`);
 
 let cluster: DefaultCluster;
 beforeAll(async () => {

@@ -13,7 +13,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { sharedTest } from '@corral/cluster/vitest';
-import { tellNotTested } from '@corral/kit/testing';
+import { reportNotTested } from '@corral/kit/testing';
 import { afterAll, describe, expect, it, vi } from 'vitest';
 
 const root = join(import.meta.dirname, '../../..');
@@ -98,7 +98,7 @@ function testWith(name: string, isMended: boolean): Promise<{ code: unknown; out
 
 describe.each(Object.keys(languages))('a finding in a test in %s', (name) => {
   const { isHere, needs } = languages[name] as Language;
-  if (!isHere) tellNotTested(`findings in ${name} are not tested here: apt-get install ${needs}`);
+  if (!isHere) reportNotTested(`findings in ${name} are not tested here: apt-get install ${needs}`);
 
   it.runIf(isHere)('fails while a lost answer loses a letter', async () => {
     const { code, output } = await testWith(name, false);

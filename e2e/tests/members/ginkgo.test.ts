@@ -1,13 +1,13 @@
 // `corral try --kubernetes` with default flags on a Ginkgo suite, with a real Ginkgo and a real API server.
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
-import { ginkgoHere } from '@corral/kit/testing';
+import { findGinkgo } from '@corral/kit/testing';
 import { freePort } from '@corral/witness';
 import { expect, it, vi } from 'vitest';
 import { corralIn, newFolder, root } from '../../support/kubernetes/command.js';
 import { programsHere } from '../../support/kubernetes/programs-here.js';
 
-const ginkgo = programsHere({ hasControllers: false }) && ginkgoHere();
+const ginkgo = programsHere({ hasControllers: false }) && findGinkgo();
 
 type Fault = { readonly id: string };
 type Ranked = Fault & { readonly evidence: string; readonly alike: readonly Fault[] };

@@ -4,13 +4,13 @@ import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { newerGoFor, tellNotTested } from '@corral/kit/testing';
+import { findNewerGo, reportNotTested } from '@corral/kit/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { corralIn, newFolder, root } from '../../support/kubernetes/command.js';
 import { programsHere } from '../../support/kubernetes/programs-here.js';
 
 const subject = 'examples/operator/go';
-const go = newerGoFor(subject);
+const go = findNewerGo(subject);
 const env = { ...process.env, ...go };
 /** A first build of controller-runtime takes minutes, and each run starts an API server. */
 const slowMs = 900_000;
@@ -30,7 +30,7 @@ function hasModules(): boolean {
     },
   );
   const reason = stderr.trim().split('\n')[0] || 'no response';
-  if (status !== 0) tellNotTested(`${subject} is not tested without a Go proxy: ${reason}`);
+  if (status !== 0) reportNotTested(`${subject} is not tested without a Go proxy: ${reason}`);
   return status === 0;
 }
 

@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { tellNotTested } from '@corral/kit/testing';
+import { reportNotTested } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { corralIn, newFolder, root } from '../../support/kubernetes/command.js';
 import { programsHere } from '../../support/kubernetes/programs-here.js';
@@ -22,7 +22,7 @@ function mavenCommand(): readonly string[] {
     [...plugins.map(pathOf), join(repository, 'junit/junit')].every((path) => existsSync(path)) &&
     spawnSync('sh', ['-c', 'command -v mvn && command -v javac']).status === 0;
   if (!isInstalled) {
-    tellNotTested(
+    reportNotTested(
       "Maven, a JDK, or Debian's JUnit and Maven plugins are not installed: an operator in Java is not tested",
     );
     return [];

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { tellNotTested } from '@corral/kit/testing';
+import { reportNotTested } from '@corral/kit/testing';
 import { afterAll, describe, expect, it } from 'vitest';
 import { missingFor, tryProgram } from '../../tools/programs/trial.js';
 
@@ -16,7 +16,7 @@ describe.each([['invoices', 'Txn: if invoices/1 does not exist: put invoices/1#1
     const folder = join(root, 'e2e/corpus/programs', name);
     const missing = missingFor(folder);
     if (missing !== undefined)
-      tellNotTested(`${name} is not tested here: apt-get install ${missing}`);
+      reportNotTested(`${name} is not tested here: apt-get install ${missing}`);
 
     it.runIf(missing === undefined)(
       'finds its mistake, and nothing when it is mended',

@@ -5,13 +5,13 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
-import { tellNotTested } from '@corral/kit/testing';
+import { reportNotTested } from '@corral/kit/testing';
 import { expect, it, onTestFinished } from 'vitest';
 import { World, runtimes } from '../../support/world.js';
 
 const root = join(import.meta.dirname, '../../..');
 const hasEtcd = spawnSync('/usr/bin/etcd', ['--version']).status === 0;
-if (!hasEtcd) tellNotTested('no /usr/bin/etcd: only members of ours begin with data of others');
+if (!hasEtcd) reportNotTested('no /usr/bin/etcd: only members of ours begin with data of others');
 const kinds = [
   ...runtimes.map((runtime) => [runtime, 'corral'] as const),
   ...(hasEtcd ? [['process', 'etcd'] as const] : []),

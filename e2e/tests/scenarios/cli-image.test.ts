@@ -1,14 +1,14 @@
 // The image of the `corral` command. Apart from the other images, since it is built on a Debian from a mirror.
-import { findTool, systemFolders } from '@corral/kit';
-import { tellNotTested } from '@corral/kit/testing';
+import { findTool, systemBinDirs } from '@corral/kit';
+import { reportNotTested } from '@corral/kit/testing';
 import { createContainer } from '@corral/images/engine';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { engineForImages, filesOf, useImages } from '../../support/images.js';
 
 const engine = await engineForImages();
-const canBuild = findTool('mmdebstrap', process.env, systemFolders) !== undefined;
+const canBuild = findTool('mmdebstrap', process.env, systemBinDirs) !== undefined;
 if (engine !== undefined && !canBuild) {
-  tellNotTested('the cli image is not tested here: mmdebstrap is not installed');
+  reportNotTested('the cli image is not tested here: mmdebstrap is not installed');
 }
 
 describe.runIf(engine !== undefined && canBuild)('the cli image', () => {

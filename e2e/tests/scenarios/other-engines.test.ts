@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { findNodeImage } from '@corral/images';
 import { connectEngine } from '@corral/images/engine';
-import { tellNotTested } from '@corral/kit/testing';
+import { reportNotTested } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { runtimes } from '../../support/world.js';
 
@@ -32,7 +32,7 @@ function beside(kind: string, script: string, image = ''): Promise<Ran> {
 }
 
 function isLacking({ code, stderr }: Ran): boolean {
-  if (code === lacking) tellNotTested(stderr.trim().split('\n').at(-1) ?? '');
+  if (code === lacking) reportNotTested(stderr.trim().split('\n').at(-1) ?? '');
   return code === lacking;
 }
 

@@ -2,7 +2,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { newestEtcd } from '@corral/kit/testing';
+import { findNewestEtcd } from '@corral/kit/testing';
 import { expect, it, onTestFinished } from 'vitest';
 import { compare, tableOf } from '../../tools/outages/alike.js';
 import type { Outcome, Sightings } from '../../tools/outages/outage.js';
@@ -49,9 +49,9 @@ it('the newest etcd on PATH is taken, and none of Corral', () => {
   const old = folderOf('3.5.9', 'go1.19');
   const path = [root, old, folderOf('3.5.30', 'go1.24'), folderOf('3.6.0', 'none')].join(':');
 
-  const newest = newestEtcd(path);
+  const newest = findNewestEtcd(path);
 
   expect(newest).toEqual({ version: '3.5.30', hasV2: true, path: `${root}/3.5.30:${path}` });
-  expect(newestEtcd(folderOf('3.6.14', 'go1.24')).hasV2).toBe(false);
-  expect(() => newestEtcd(root)).toThrow('there is no real etcd on PATH');
+  expect(findNewestEtcd(folderOf('3.6.14', 'go1.24')).hasV2).toBe(false);
+  expect(() => findNewestEtcd(root)).toThrow('there is no real etcd on PATH');
 });

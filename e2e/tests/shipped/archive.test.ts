@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { mkdir, readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { tellNotTested } from '@corral/kit/testing';
+import { reportNotTested } from '@corral/kit/testing';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { temporaryFolder } from './support/shipped.js';
 
@@ -80,7 +80,7 @@ async function makeArchive(folder: string): Promise<typeof made> {
   } catch (error) {
     const { code, stderr } = error as { readonly code: number; readonly stderr: string };
     if (code !== 5) throw error;
-    tellNotTested(`${untested}: ${stderr.trim()}`);
+    reportNotTested(`${untested}: ${stderr.trim()}`);
     return undefined;
   }
 }
@@ -91,6 +91,6 @@ async function bareDebian(): Promise<string | undefined> {
   const { stdout } = await run('docker', words).catch(() => ({ stdout: '' }));
   const [image = ''] = stdout.split('\n');
   if (image !== '') return image;
-  tellNotTested(`${untested}: no Docker engine has the Debian that nodes are made from`);
+  reportNotTested(`${untested}: no Docker engine has the Debian that nodes are made from`);
   return undefined;
 }

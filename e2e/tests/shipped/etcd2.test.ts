@@ -2,7 +2,7 @@
 // shipped. That something starts and serves is the point; how it behaves is tested elsewhere.
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { freePort, makeAuthority, opensslFound, startDns } from '@corral/kit/testing';
+import { freePort, createTestAuthority, hasOpenssl, startDns } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { cluster, planMembers } from './support/plan.js';
 import { allShipped, temporaryFolder } from './support/shipped.js';
@@ -11,11 +11,11 @@ const serves = 'ready to serve client requests';
 
 const programs = allShipped('etcd2', 'etcdctl', 'discovery-service');
 describe.each(programs)('%s', { concurrent: true }, (_name, shipped) => {
-  it.runIf(opensslFound)(
+  it.runIf(hasOpenssl)(
     'find each other by https, serve those with certificates, and the third is a proxy',
     async () => {
       await using folder = await temporaryFolder();
-      const ca = makeAuthority(folder.path);
+      const ca = createTestAuthority(folder.path);
       const { cert, key } = ca.issue('node');
       const side = (prefix: string): string[] => [
         `--${prefix}cert-file`,

@@ -1,7 +1,7 @@
 // Each program says which Node it needs before an old one reads it, and a machine without Node hears it, too.
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
-import { programsAt } from '@corral/kit/own-programs';
+import { programNamesIn } from '@corral/kit/own-programs';
 import { expect, it } from 'vitest';
 import { runOnOldNodes } from './support/old-nodes.js';
 import { temporaryFolder } from './support/shipped.js';
@@ -11,7 +11,7 @@ const folder = join(import.meta.dirname, '../../../node_modules/.bin');
 // None of these does anything where a Node is taken that should not be.
 it.each([
   ...['up --dry-run', 'status', 'down', '--help'].map((words) => `corral ${words}`),
-  ...programsAt('everywhere', 'installation').map((name) => `${name} --version`),
+  ...programNamesIn('everywhere', 'installation').map((name) => `${name} --version`),
 ])('%s names the Node that it needs', async (line) => {
   const [name = '', ...words] = line.split(' ');
 

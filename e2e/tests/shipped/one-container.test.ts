@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { buildImages, connectEngine } from '@corral/images';
 import { poll, systemClock } from '@corral/kit';
-import { tellNotTested } from '@corral/kit/testing';
+import { reportNotTested } from '@corral/kit/testing';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { temporaryFolder } from './support/shipped.js';
 
@@ -81,7 +81,7 @@ async function obstacle(): Promise<string | undefined> {
 }
 
 const why = await obstacle();
-if (why !== undefined) tellNotTested(`a cluster in one container is not tested here: ${why}`);
+if (why !== undefined) reportNotTested(`a cluster in one container is not tested here: ${why}`);
 
 // One after the other: they use the same ports.
 describe.runIf(why === undefined)('one container', { timeout: 300_000 }, () => {
@@ -92,7 +92,7 @@ describe.runIf(why === undefined)('one container', { timeout: 300_000 }, () => {
   it.each(Object.keys(languages))('serves the example in %s', async (language) => {
     const { command, needs, environment, prepare } = languages[language]!;
     if (!existsSync(needs.path)) {
-      tellNotTested(`the cluster in one container is not tested with ${language}: ${needs.by}`);
+      reportNotTested(`the cluster in one container is not tested with ${language}: ${needs.by}`);
       return;
     }
     await using folder = await temporaryFolder();

@@ -5,7 +5,7 @@ import { mkdir, readFile, readdir, rm, symlink, writeFile } from 'node:fs/promis
 import { basename, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { chooseRuntime } from '@corral/cluster';
-import { tellNotTested } from '@corral/kit/testing';
+import { reportNotTested } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { ownPrograms } from './support/own-programs.js';
 import { runOnOldNodes } from './support/old-nodes.js';
@@ -14,7 +14,7 @@ import { temporaryFolder } from './support/shipped.js';
 const clone = join(import.meta.dirname, '../../..');
 const run = promisify(execFile);
 const { runtime, why } = await chooseRuntime(process.env);
-if (runtime !== 'docker') tellNotTested(`containers of the package are not tested here: ${why}`);
+if (runtime !== 'docker') reportNotTested(`containers of the package are not tested here: ${why}`);
 
 it('is installed whole, and serves a test, a strict compiler and its own commands', async () => {
   await using folder = await temporaryFolder();

@@ -2,8 +2,8 @@
 // differently.
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { argumentsMessage } from '@corral/kit';
-import { newestEtcd } from '@corral/kit/testing';
+import { parseArgsErrorMessage } from '@corral/kit';
+import { findNewestEtcd } from '@corral/kit/testing';
 import { oneOf } from '../../support/options.js';
 import { describe, faultsOf, isAlike, isComparable, playAll, record } from './compare.js';
 import type { Played } from './compare.js';
@@ -39,7 +39,7 @@ async function main(): Promise<number> {
   }
   const both = ['etcd', 'cluster'] as const;
   const names = values.server === undefined ? both : [oneOf('--server', values.server, both)];
-  const { version, path } = newestEtcd(process.env['PATH']);
+  const { version, path } = findNewestEtcd(process.env['PATH']);
   if (!isComparable(version)) {
     const remedy = 'tools/newer-etcd.sh DIRECTORY unpacks a newer one below FOLDER/usr/bin';
     throw new Error(`etcd ${version} is too old to compare with: ${remedy}`);
@@ -77,6 +77,6 @@ function report(played: readonly Played[], compared: string, listsKnown: boolean
 try {
   process.exitCode = await main();
 } catch (error) {
-  process.stderr.write(`${argumentsMessage(error)}\nSee npm run answers -- --help\n`);
+  process.stderr.write(`${parseArgsErrorMessage(error)}\nSee npm run answers -- --help\n`);
   process.exitCode = 2;
 }

@@ -9,7 +9,7 @@ import { request } from 'node:https';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { poll, systemClock } from '@corral/kit';
-import { freePorts, makeAuthority } from '@corral/kit/testing';
+import { freePorts, createTestAuthority } from '@corral/kit/testing';
 
 export type Response = { readonly status: number; readonly body: string };
 export type Login = { readonly cert: Buffer; readonly key: Buffer } | { readonly token: string };
@@ -27,8 +27,8 @@ export class Environment implements AsyncDisposable {
   readonly #options: Options;
   readonly #port: number;
   readonly #folder: string;
-  readonly #serving: ReturnType<typeof makeAuthority>;
-  readonly #users: ReturnType<typeof makeAuthority>;
+  readonly #serving: ReturnType<typeof createTestAuthority>;
+  readonly #users: ReturnType<typeof createTestAuthority>;
   readonly #admin: Login;
   /** The API server first. */
   readonly #programs: ChildProcess[] = [];
@@ -38,9 +38,9 @@ export class Environment implements AsyncDisposable {
     this.etcdUrl = `http://127.0.0.1:${etcdPort}`;
     this.#port = port;
     this.#folder = mkdtempSync(join(options.cwd, 'envtest-'));
-    this.#serving = makeAuthority(this.#folder, 'serving');
+    this.#serving = createTestAuthority(this.#folder, 'serving');
     this.#serving.issue('apiserver');
-    this.#users = makeAuthority(this.#folder, 'client-cert-auth-ca');
+    this.#users = createTestAuthority(this.#folder, 'client-cert-auth-ca');
     this.#admin = this.addUser('admin', ['system:masters']);
     const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
     writeFileSync(join(this.#folder, 'sa.key'), privateKey.export({ type: 'sec1', format: 'pem' }));

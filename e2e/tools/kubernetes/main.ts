@@ -1,7 +1,7 @@
 // The command behind `npm run trial:kubernetes`.
 import { parseArgs } from 'node:util';
-import { ClusterError, argumentsMessage, errorMessage } from '@corral/kit';
-import { newestEtcd } from '@corral/kit/testing';
+import { ClusterError, parseArgsErrorMessage, errorMessage } from '@corral/kit';
+import { findNewestEtcd } from '@corral/kit/testing';
 import { oneOf, positive } from '../../support/options.js';
 import { outageKinds } from './outage.js';
 import { findPrograms } from '@corral/kubernetes';
@@ -30,7 +30,7 @@ async function main(): Promise<void> {
   const store = oneOf('--store', values.store, ['corral', 'etcd'] as const);
   const objects = positive('--objects', values.objects);
   const programs = findPrograms(process.env, { hasControllers: true });
-  if (store === 'etcd') process.env['PATH'] = newestEtcd(process.env['PATH']).path;
+  if (store === 'etcd') process.env['PATH'] = findNewestEtcd(process.env['PATH']).path;
   const interrupted = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
     // The second one ends this process as it is.
@@ -61,6 +61,6 @@ try {
 } catch (error) {
   const [remedy = 'See npm run trial:kubernetes -- --help'] =
     error instanceof ClusterError ? error.remedies : [];
-  process.stderr.write(`${argumentsMessage(error)}\n${remedy}\n`);
+  process.stderr.write(`${parseArgsErrorMessage(error)}\n${remedy}\n`);
   process.exitCode = 2;
 }

@@ -2,7 +2,7 @@
 import { parseArgs } from 'node:util';
 import type { RuntimeKind } from '@corral/cluster';
 import { apiNames } from '@corral/cluster';
-import { argumentsMessage } from '@corral/kit';
+import { parseArgsErrorMessage } from '@corral/kit';
 import { oneOf, positive } from '../../support/options.js';
 import { chooseRows, rows } from './rows/all.js';
 import type { Row } from './rows/row.js';
@@ -87,5 +87,5 @@ function readSubject(storeName: string, asked: string | undefined): Subject {
 
 /** What was wrong with the words, and where to read on. */
 export function usageError(error: unknown): string {
-  return `${argumentsMessage(error)}\nSee npm run matrix -- --help\n`;
+  return `${parseArgsErrorMessage(error)}\nSee npm run matrix -- --help\n`;
 }

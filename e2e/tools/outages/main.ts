@@ -1,8 +1,8 @@
 // The command behind `npm run outages`: the same outages for two kinds of members, and what clients saw.
 import { writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
-import { argumentsMessage } from '@corral/kit';
-import { newestEtcd } from '@corral/kit/testing';
+import { parseArgsErrorMessage } from '@corral/kit';
+import { findNewestEtcd } from '@corral/kit/testing';
 import { oneOf, positive } from '../../support/options.js';
 import { World } from '../../support/world.js';
 import { compare, tableOf } from './alike.js';
@@ -74,7 +74,7 @@ async function sightingsOf(
 
 async function main(options: Options): Promise<void> {
   const [one, other] = options.stores;
-  const etcd = options.stores.includes('etcd') ? newestEtcd(process.env['PATH']) : undefined;
+  const etcd = options.stores.includes('etcd') ? findNewestEtcd(process.env['PATH']) : undefined;
   if (etcd !== undefined) process.env['PATH'] = etcd.path;
   const hasV2 = etcd?.hasV2 ?? true;
   const rows = compare(
@@ -94,6 +94,6 @@ try {
   if (options === 'help') process.stdout.write(usage);
   else await main(options);
 } catch (error) {
-  process.stderr.write(`${argumentsMessage(error)}\nSee npm run outages -- --help\n`);
+  process.stderr.write(`${parseArgsErrorMessage(error)}\nSee npm run outages -- --help\n`);
   process.exitCode = 2;
 }

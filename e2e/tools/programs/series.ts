@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { argumentsMessage, errorMessage } from '@corral/kit';
+import { parseArgsErrorMessage, errorMessage } from '@corral/kit';
 import { oneOf } from '../../support/options.js';
 import { isSuccess, judge, textOf } from './judge.js';
 import type { Result } from './judge.js';
@@ -40,7 +40,7 @@ export async function runSeries(series: Series): Promise<number> {
     return 0;
   } catch (error) {
     const hint = `See npm run trial:${series.name} -- --help`;
-    process.stderr.write(`${argumentsMessage(error)}\n${hint}\n`);
+    process.stderr.write(`${parseArgsErrorMessage(error)}\n${hint}\n`);
     return 2;
   }
 }

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { argumentsMessage, errorMessage } from '@corral/kit';
+import { parseArgsErrorMessage, errorMessage } from '@corral/kit';
 import { tryProgram } from '../programs/trial.js';
 import { oneOf } from '../../support/options.js';
 import { installed, published, surprisesIn } from './published.js';
@@ -94,6 +94,6 @@ try {
   if (choice === 'help') process.stdout.write(usage);
   else process.exitCode = await main(choice);
 } catch (error) {
-  process.stderr.write(`${argumentsMessage(error)}\nSee npm run trial:published -- --help\n`);
+  process.stderr.write(`${parseArgsErrorMessage(error)}\nSee npm run trial:published -- --help\n`);
   process.exitCode = 2;
 }

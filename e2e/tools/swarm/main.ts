@@ -2,7 +2,7 @@
 import { chmodSync, cpSync, mkdtempSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
-import { removeTemporary } from '@corral/cluster';
+import { removeTempDir } from '@corral/cluster';
 import { errorMessage, poll, systemClock } from '@corral/kit';
 import { Steps } from './steps.js';
 
@@ -155,6 +155,6 @@ try {
   if (steps.exitCode === foundWrong) keepReport(folder);
 } finally {
   await steps.last('corral down --all');
-  await removeTemporary(folder);
+  await removeTempDir(folder);
   process.exitCode = steps.exitCode;
 }

@@ -1,5 +1,5 @@
 // The corral process: streams, terminal, exit code.
-import { errorMessage, ownWords } from '@corral/kit';
+import { errorMessage, readRawArgs } from '@corral/kit';
 import { stateHome } from './context/context.js';
 import { Endings } from './context/endings.js';
 import { runCommand } from './program.js';
@@ -34,7 +34,7 @@ async function ask(question: string, { isSecret = false } = {}): Promise<string>
 /** Ends the process where the command line is not what it was. */
 function givenWords(): readonly string[] {
   try {
-    return ownWords();
+    return readRawArgs();
   } catch (error) {
     stderr.write(`corral: ${errorMessage(error)}\n`);
     return process.exit(2);

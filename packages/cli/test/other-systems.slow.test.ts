@@ -1,14 +1,14 @@
 // Containers made from a machine that is no Linux: there is no /proc, no ldd, and of the loopback network
 // the one usual address.
 import { chooseRuntime } from '@corral/cluster';
-import { tellNotTested } from '@corral/kit/testing';
+import { reportNotTested } from '@corral/kit/testing';
 import { expect, it, onTestFinished } from 'vitest';
 import { asProcess, launcher, newHome } from './run.js';
 import type { Ran } from './run.js';
 
 const { runtime, why } = await chooseRuntime(process.env);
 const reason = runtime === 'docker' ? (process.getuid?.() === 0 ? '' : 'this needs root') : why;
-if (reason !== '') tellNotTested(`a machine without /proc is not imitated here: ${reason}`);
+if (reason !== '') reportNotTested(`a machine without /proc is not imitated here: ${reason}`);
 
 /** In the mounts of its own everything that comes after lives, the keeper too. */
 const bare = [

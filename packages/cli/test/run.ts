@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable, Writable } from 'node:stream';
 import { chooseRuntime } from '@corral/cluster';
-import { tellNotTested } from '@corral/kit/testing';
+import { reportNotTested } from '@corral/kit/testing';
 import { runCommand } from '../src/program.js';
 import type { Leave } from '../src/context/context.js';
 import type { Terminal } from '../src/context/terminal.js';
@@ -28,7 +28,7 @@ export const plainTerminal: Terminal = {
 /** Whether nodes can be containers here; where not, that is told. */
 export async function hasEngine(): Promise<boolean> {
   const { runtime, why } = await chooseRuntime(process.env);
-  if (runtime !== 'docker') tellNotTested(`containers are not tested here: ${why}`);
+  if (runtime !== 'docker') reportNotTested(`containers are not tested here: ${why}`);
   return runtime === 'docker';
 }
 

@@ -9,7 +9,7 @@ export type { Discovery } from './config/discovery.js';
 export { etcd2FromEtcd, etcd2Section } from './config/etcd-settings.js';
 export { CloudinitError } from './read/errors.js';
 export type { CloudinitErrorCode } from './read/errors.js';
-export { renderPretty, shownFindings } from './check/findings.js';
+export { renderPretty, groupFindings } from './check/findings.js';
 export type { Finding } from './check/findings.js';
 export { referenceEntries, renderReference } from './check/reference.js';
 export type { ReferenceEntry } from './check/reference.js';
@@ -32,11 +32,25 @@ export type { Target } from './apply/target.js';
 export type { UnitSetup as UnitManager } from '@corral/units';
 export { substitute, unresolvedNames } from './read/substitute.js';
 export { readUserData, userDataBytesMax, userDataText } from './read/user-data.js';
-export type { SavedText } from './read/user-data.js';
+export type { DecodedUserData } from './read/user-data.js';
 export type { Note } from './read/wrapping.js';
 export type { Addresses } from './read/substitute.js';
-export { explainPlan, explainWritten } from './explain/explain-plan.js';
+export { explainPlan, explainPlanWithContent } from './explain/explain-plan.js';
 export type { ExplainedFile, ExplainedStep } from './explain/explain-plan.js';
 export { comparePlans } from './explain/compare-plans.js';
 export type { PlanChange } from './explain/compare-plans.js';
 export { hideSecrets } from './explain/secrets.js';
+
+// Deprecated aliases for names that earlier releases exported.
+export {
+  /** @deprecated Use `groupFindings`. */
+  groupFindings as shownFindings,
+} from './check/findings.js';
+export type {
+  /** @deprecated Use `DecodedUserData`. */
+  DecodedUserData as SavedText,
+} from './read/user-data.js';
+export {
+  /** @deprecated Use `explainPlanWithContent`. */
+  explainPlanWithContent as explainWritten,
+} from './explain/explain-plan.js';

@@ -2,10 +2,10 @@ import { lstatSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { applyPlan } from '../src/apply/apply.js';
-import { whyNoKey } from '../src/check/ssh-key.js';
+import { findSshKeyProblem } from '../src/check/ssh-key.js';
 import { rootTarget } from '../src/apply/root-target.js';
 import { planBody } from './support/cloud-config.js';
-import { put, temporaryFolder, textOf } from './support/temporary.js';
+import { writeFileIn, temporaryDir, readFileIn } from './support/temporary.js';
 
 async function apply(root: string, body: string, sshKeyName?: string): Promise<readonly string[]> {
   const target = rootTarget({ root, ...(sshKeyName === undefined ? {} : { sshKeyName }) });
@@ -13,13 +13,13 @@ async function apply(root: string, body: string, sshKeyName?: string): Promise<r
 }
 
 function findEntry(root: string, path: string, name: string): string | undefined {
-  const lines = textOf(root, path).split('\n');
+  const lines = readFileIn(root, path).split('\n');
   return lines.find((line) => line.startsWith(`${name}:`));
 }
 
 describe('creating a user', () => {
   it('adds the user to passwd, shadow and group, with a user group and a home directory', async () => {
-    using dir = temporaryFolder();
+    using dir = temporaryDir();
 
     const lines = await apply(
       dir.path,
@@ -40,7 +40,7 @@ describe('creating a user', () => {
   });
 
   it('creates a system user with a primary group and no home directory', async () => {
-    using dir = temporaryFolder();
+    using dir = temporaryDir();
 
     await apply(
       dir.path,
@@ -65,7 +65,7 @@ describe('creating a user', () => {
       'line 2: Failed creating user \'b\': invalid passwd: it contains ":" or a line break',
     ],
   ])('rejects the user %s', async (user, message) => {
-    using dir = temporaryFolder();
+    using dir = temporaryDir();
 
     await expect(apply(dir.path, `users: [${user}]\n`)).rejects.toMatchObject({
       code: 'E_APPLY',
@@ -76,7 +76,7 @@ describe('creating a user', () => {
 
 describe('updating an existing user', () => {
   it('sets the password and SSH keys, and ignores the other fields', async () => {
-    using dir = temporaryFolder();
+    using dir = temporaryDir();
 
     const lines = await apply(
       dir.path,
@@ -85,25 +85,25 @@ describe('updating an existing user', () => {
 
     expect(lines).toContain("User 'core' exists, ignoring creation-time fields");
     expect(findEntry(dir.path, 'etc/shadow', 'core')).toMatch(/^core:HASH:/);
-    expect(textOf(dir.path, 'home/core/.ssh/authorized_keys')).toBe('k1\nk2\n');
+    expect(readFileIn(dir.path, 'home/core/.ssh/authorized_keys')).toBe('k1\nk2\n');
   });
 });
 
 describe('SSH keys', () => {
   it('replaces the named key set, and writes all key sets to authorized_keys', async () => {
-    using dir = temporaryFolder();
+    using dir = temporaryDir();
     const keysPath = 'home/core/.ssh/authorized_keys';
-    put(dir.path, `${keysPath}.d/admin`, 'a1\n');
+    writeFileIn(dir.path, `${keysPath}.d/admin`, 'a1\n');
 
     await apply(dir.path, 'ssh_authorized_keys: [b1]\n', 'mine');
     await apply(dir.path, 'ssh_authorized_keys: [b2]\n', 'mine');
 
-    expect(textOf(dir.path, keysPath)).toBe('a1\nb2\n');
+    expect(readFileIn(dir.path, keysPath)).toBe('a1\nb2\n');
     expect(lstatSync(join(dir.path, keysPath)).mode & 0o777).toBe(0o600);
   });
 
   it('rejects a key set name that is not a file name', () => {
-    using dir = temporaryFolder();
+    using dir = temporaryDir();
 
     expect(() => rootTarget({ root: dir.path, sshKeyName: '../x' })).toThrow(
       expect.objectContaining({ code: 'E_APPLY' }),
@@ -120,6 +120,6 @@ describe('SSH keys', () => {
     ['hello', '"hello" is not a key type'],
     ['ssh-rsa AAAAC3NzaC1lZDI1NTE5AAAAIDx0', 'the key data does not match the key type'],
   ])('validates the key %s (problem: %s)', (key, reason) => {
-    expect(whyNoKey(key)).toBe(reason);
+    expect(findSshKeyProblem(key)).toBe(reason);
   });
 });

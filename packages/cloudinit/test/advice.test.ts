@@ -2,7 +2,7 @@
 // which affect neither the reference report nor the exit code.
 import { describe, expect, it } from 'vitest';
 import { planCloudConfig } from '../src/apply/plan.js';
-import { readBody } from './support/cloud-config.js';
+import { parseBody } from './support/cloud-config.js';
 
 /** Unit content, quoted for use in flow-style YAML. */
 const unitContent = JSON.stringify('[Service]\nExecStart=/bin/a\n');
@@ -53,7 +53,7 @@ describe('hints for validator findings', () => {
       '4:5 put the keys in ssh-authorized-keys',
     ],
   ])('gives a hint for %j', (body, expected) => {
-    const { findings } = readBody(body);
+    const { findings } = parseBody(body);
 
     expect(findings.map(({ line, column, hint }) => `${line}:${column} ${hint}`)).toEqual([
       expected,
@@ -81,7 +81,7 @@ describe('valid configs', () => {
     ],
     ['an empty config', ''],
   ])('does not warn about %s', (_, body) => {
-    expect(readBody(body)).toMatchObject({ findings: [], advice: [] });
+    expect(parseBody(body)).toMatchObject({ findings: [], advice: [] });
   });
 });
 
@@ -97,7 +97,7 @@ describe('items that the plan skips', () => {
     'coreos: {units: [{name: a.service, drop-ins: [{name: a/b, content: "[Unit]"}]}]}',
     'coreos: {units: [{name: a.service, command: begin}]}',
   ])('reports a finding on the line of %s', (body) => {
-    const { config, findings, advice } = readBody(`${body}\n`);
+    const { config, findings, advice } = parseBody(`${body}\n`);
     const failures: unknown[] = [];
 
     const onFailure = (failure: unknown): void => void failures.push(failure);

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { parseUserData } from '../src/check/parse.js';
-import { goFloat } from '../src/config/config.js';
-import { readBody } from './support/cloud-config.js';
+import { formatGoFloat } from '../src/config/config.js';
+import { parseBody } from './support/cloud-config.js';
 
 describe('detecting the kind of user-data', () => {
   it.each([
@@ -56,7 +56,7 @@ describe('detecting the kind of user-data', () => {
 
 describe('typed decoding', () => {
   it('keeps the source text of scalars in string fields', () => {
-    const { config } = readBody(
+    const { config } = parseBody(
       'hostname: 0x10\nwrite-files:\n  - {path: a, permissions: 0644, owner: ~}\n' +
         'coreos: {update: {reboot-strategy: off}}\n',
     );
@@ -77,14 +77,14 @@ describe('typed decoding', () => {
   ])(
     'handles the final newline of the block scalar %j at the end of the file like libyaml',
     (content, text) => {
-      const { config } = readBody(`write_files:\n  - path: /a\n    content: ${content}`);
+      const { config } = parseBody(`write_files:\n  - path: /a\n    content: ${content}`);
 
       expect(config.writeFiles[0]?.content.toString()).toBe(text);
     },
   );
 
   it('drops values of the wrong type', () => {
-    const { config } = readBody(
+    const { config } = parseBody(
       'hostname: [a]\nusers:\n  - core\n  - {name: b, system: "true", groups: a b}\n' +
         'ssh_authorized_keys:\n  - {a: b}\n  - ~\n  - 5\n',
     );
@@ -95,7 +95,7 @@ describe('typed decoding', () => {
   });
 
   it('treats hyphens as underscores in keys, but not in values', () => {
-    const { config } = readBody(
+    const { config } = parseBody(
       'coreos:\n  units:\n    - {name: a-b.service, drop-ins: [{name: c-d}]}\n',
     );
 
@@ -103,7 +103,7 @@ describe('typed decoding', () => {
   });
 
   it('merges the maps and lists of a duplicate key, and keeps the last scalar', () => {
-    const { config } = readBody(
+    const { config } = parseBody(
       'coreos:\n  etcd2: {name: a, debug: on}\n  units: [{name: a}]\n' +
         'hostname: a\ncoreos:\n  etcd2: {name: b}\n  units: [{name: b}]\nhostname: b\n',
     );
@@ -117,7 +117,7 @@ describe('typed decoding', () => {
   });
 
   it('resolves aliases and merge keys, and lets explicit keys override merged ones', () => {
-    const { config } = readBody(
+    const { config } = parseBody(
       'write_files:\n  - &x {path: /a, owner: root}\n  - {<<: *x, path: /b}\n  - *x\n',
     );
 
@@ -129,7 +129,7 @@ describe('typed decoding', () => {
   });
 
   it('returns options in table order, without zero values', () => {
-    const { config } = readBody(
+    const { config } = parseBody(
       'coreos:\n  etcd2:\n    wal-dir: w\n    name: n\n    election-timeout: 0x10\n' +
         '    max-wals: 0\n    debug: no\n    cors: ""\n    max-snapshots: 1.9\n',
     );
@@ -143,7 +143,7 @@ describe('typed decoding', () => {
   });
 
   it('uses the irregular variable names of the original', () => {
-    const { config } = readBody(
+    const { config } = parseBody(
       'coreos:\n  etcd: {snapshot-count: 1}\n  flannel: {interface: eth0, ip-masq: yes}\n' +
         '  locksmith: {window-start: "10:00"}\n  fleet: {engine-reconcile-interval: 2}\n',
     );
@@ -171,6 +171,6 @@ describe('formatGoFloat', () => {
     [1e100, '1e+100'],
     [-Infinity, '-Inf'],
   ])('formats %s as %s', (value, text) => {
-    expect(goFloat(value)).toBe(text);
+    expect(formatGoFloat(value)).toBe(text);
   });
 });

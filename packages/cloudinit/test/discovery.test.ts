@@ -1,12 +1,12 @@
 // Tests how etcd2's discovery settings are classified, and that placeholders are told apart from
 // real URLs.
 import { describe, expect, it } from 'vitest';
-import { readBody } from './support/cloud-config.js';
+import { parseBody } from './support/cloud-config.js';
 
 const startEtcd2Unit = '  units: [{name: etcd2.service, command: start}]\n';
 
-function parseWithDiscovery(value: string): ReturnType<typeof readBody> {
-  return readBody(`coreos:\n  etcd2:\n    name: a\n    discovery: ${value}\n${startEtcd2Unit}`);
+function parseWithDiscovery(value: string): ReturnType<typeof parseBody> {
+  return parseBody(`coreos:\n  etcd2:\n    name: a\n    discovery: ${value}\n${startEtcd2Unit}`);
 }
 
 describe('discovery URLs', () => {
@@ -81,11 +81,11 @@ describe('other discovery settings', () => {
       { kind: 'url', url: 'http://a/b' },
     ],
   ])('classifies a config with %s', (_, body, discovery) => {
-    expect(readBody(body).config.discovery).toEqual(discovery);
+    expect(parseBody(body).config.discovery).toEqual(discovery);
   });
 
   it('warns that etcd2 cannot find its cluster', () => {
-    expect(readBody(`coreos:\n  etcd2:\n    name: a\n${startEtcd2Unit}`).advice).toMatchObject([
+    expect(parseBody(`coreos:\n  etcd2:\n    name: a\n${startEtcd2Unit}`).advice).toMatchObject([
       {
         line: 3,
         column: 3,

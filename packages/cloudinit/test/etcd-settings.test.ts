@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { etcd2FromEtcd, etcd2Section } from '../src/config/etcd-settings.js';
 import { renderPretty } from '../src/check/findings.js';
 import { planCloudConfig } from '../src/apply/plan.js';
-import { planBody, readBody } from './support/cloud-config.js';
+import { planBody, parseBody } from './support/cloud-config.js';
 
 function translate(settings: Readonly<Record<string, string>>): Record<string, string> {
   const etcd = Object.entries(settings).map(([variable, value]) => ({ variable, value }));
@@ -70,7 +70,7 @@ describe('etcd2FromEtcd', () => {
 
 describe('a config for etcd 0.4', () => {
   it('warns and suggests an equivalent etcd2 section to paste', () => {
-    const { advice, findings, config } = readBody(body);
+    const { advice, findings, config } = parseBody(body);
 
     expect(findings).toEqual([]);
     expect(renderPretty(advice[0]!, `#cloud-config\n${body}`, 'a.yaml')).toBe(
@@ -85,7 +85,7 @@ describe('a config for etcd 0.4', () => {
     |     listen-client-urls: http://0.0.0.0:4001
     |     listen-peer-urls: http://0.0.0.0:7001`,
     );
-    const pasted = readBody(`coreos:\n${etcd2Section(config.etcd2).join('\n')}\n`);
+    const pasted = parseBody(`coreos:\n${etcd2Section(config.etcd2).join('\n')}\n`);
     expect(pasted.config.etcd2).toEqual(config.etcd2);
   });
 
@@ -105,7 +105,7 @@ describe('a config for etcd 0.4', () => {
       '  etcd2: {name: a, discovery: http://a/b}\n  units:',
     );
 
-    const { config, advice } = readBody(bodyWithBothSections);
+    const { config, advice } = parseBody(bodyWithBothSections);
 
     expect(config.etcd2.map(({ variable }) => variable)).toEqual(['ETCD_DISCOVERY', 'ETCD_NAME']);
     expect(advice).toMatchObject([

@@ -9,7 +9,7 @@ import { planCloudConfig } from '../src/apply/plan.js';
 import type { Step } from '../src/apply/plan.js';
 import { rootTarget } from '../src/apply/root-target.js';
 import { substitute } from '../src/read/substitute.js';
-import { put, temporaryFolder, treeText } from './support/temporary.js';
+import { writeFileIn, temporaryDir, dumpTree } from './support/temporary.js';
 
 const examplesDir = join(import.meta.dirname, '../../../examples/article');
 const goldenDir = join(import.meta.dirname, 'golden');
@@ -45,14 +45,14 @@ describe.each(['central', 'worker', 'core-01'])('examples/article/%s.yaml', (nam
   });
 
   it('writes the expected file tree under a root, and is idempotent', async () => {
-    using dir = temporaryFolder();
-    put(dir.path, 'usr/share/coreos/update.conf', 'GROUP=stable\n');
+    using dir = temporaryDir();
+    writeFileIn(dir.path, 'usr/share/coreos/update.conf', 'GROUP=stable\n');
 
     await applyPlan(planExample(name), rootTarget({ root: dir.path }));
-    const firstTree = treeText(dir.path);
+    const firstTree = dumpTree(dir.path);
     await applyPlan(planExample(name), rootTarget({ root: dir.path }));
 
     expectGolden(`${name}.tree.txt`, firstTree);
-    expect(treeText(dir.path)).toBe(firstTree);
+    expect(dumpTree(dir.path)).toBe(firstTree);
   });
 });

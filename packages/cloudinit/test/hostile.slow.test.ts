@@ -9,9 +9,9 @@ import { parseUserData } from '../src/check/parse.js';
 import type { UserData } from '../src/check/parse.js';
 import { CloudinitError } from '../src/read/errors.js';
 import { planCloudConfig } from '../src/apply/plan.js';
-import { textLines } from '../src/read/text-lines.js';
+import { splitLinesCached } from '../src/read/text-lines.js';
 import { userDataText } from '../src/read/user-data.js';
-import { readBody } from './support/cloud-config.js';
+import { parseBody } from './support/cloud-config.js';
 
 const examples = ['central', 'worker', 'core-01'].map((name) =>
   readFileSync(join(import.meta.dirname, `../../../examples/article/${name}.yaml`), 'utf8'),
@@ -23,7 +23,7 @@ const examples = ['central', 'worker', 'core-01'].map((name) =>
  */
 function expectHandled(text: string): UserData {
   const data = parseUserData(text);
-  const lineCount = textLines(text).length;
+  const lineCount = splitLinesCached(text).length;
   const advice = data.kind === 'cloud-config' ? data.advice : [];
   for (const { line, column, referenceLine, message } of [...data.findings, ...advice]) {
     const context = `${line}:${column} ${message} in ${JSON.stringify(text)}`;
@@ -77,8 +77,8 @@ describe('hostile user-data', () => {
 
   it('handles mutations of the example configs', () => {
     const mutation = fc.record({
-      at: fc.nat(),
-      cut: fc.nat(12),
+      offset: fc.nat(),
+      deleteCount: fc.nat(12),
       text: fc.oneof(
         fc.string({ maxLength: 6 }),
         fc.constantFrom('\n', ' ', '\t', ':', '- ', '[', '{', '"', '&a ', '*a', '<<: '),
@@ -90,7 +90,7 @@ describe('hostile user-data', () => {
         fc.array(mutation, { minLength: 1, maxLength: 5 }),
         (example, mutations) => {
           let text = example;
-          for (const { at: offset, cut: deleteCount, text: inserted } of mutations) {
+          for (const { offset, deleteCount, text: inserted } of mutations) {
             const start = offset % (text.length + 1);
             text = text.slice(0, start) + inserted + text.slice(start + deleteCount);
           }
@@ -189,7 +189,7 @@ describe('hostile user-data', () => {
     const failures: string[] = [];
     const onFailure = ({ message }: Error): unknown => failures.push(message);
 
-    const { config, findings } = readBody(body);
+    const { config, findings } = parseBody(body);
     const steps = planCloudConfig(config, {}, { onFailure });
 
     const reason = 'the files unpack to more than 64 MiB';

@@ -4,9 +4,9 @@ import { describe, expect, it } from 'vitest';
 import { applyPlan } from '../src/apply/apply.js';
 import { rootTarget } from '../src/apply/root-target.js';
 import { planBody } from './support/cloud-config.js';
-import { machineAt, runProgram } from './support/program.js';
-import { localService } from './support/servers.js';
-import { put, temporaryFolder, treeText } from './support/temporary.js';
+import { fakeMachine, runProgram } from './support/program.js';
+import { startLocalService } from './support/servers.js';
+import { writeFileIn, temporaryDir, dumpTree } from './support/temporary.js';
 
 const fakeKey = (name: string): string => `ssh-rsa AAAAB3NzaC1yc2E= ${name}`;
 const keyListJson = (...names: readonly string[]): string =>
@@ -14,14 +14,14 @@ const keyListJson = (...names: readonly string[]): string =>
 
 describe('SSH key imports', () => {
   it('stores each import in its own key set, and continues after a failed import', async () => {
-    using dir = temporaryFolder();
-    await using service = await localService({
+    using dir = temporaryDir();
+    await using service = await startLocalService({
       '/users/ann/keys': keyListJson('ann1', 'ann2'),
       '/users/b%2Fb/keys': keyListJson('bad'),
       '/users/cid/keys': '{"message":"rate limit"}',
       '/team.json': keyListJson('team'),
     });
-    const file = put(
+    const file = writeFileIn(
       dir.path,
       'user-data',
       '#cloud-config\nusers:\n' +
@@ -30,7 +30,7 @@ describe('SSH key imports', () => {
         'hostname: h\n',
     );
     const root = join(dir.path, 'root');
-    const machine = { ...machineAt('/nonexistent'), githubApi: service.root };
+    const machine = { ...fakeMachine('/nonexistent'), githubApi: service.root };
 
     const { code, stderr } = await runProgram([`-from-file=${file}`, `-root=${root}`], {}, machine);
 
@@ -43,7 +43,7 @@ describe('SSH key imports', () => {
       ),
       expect.stringMatching(/ from GitHub user gone: Not found\. HTTP status code: 404$/),
     ]);
-    const tree = treeText(root);
+    const tree = dumpTree(root);
     expect(tree).toContain(
       `/home/one/.ssh/authorized_keys.d/coreos-cloudinit-one 600\n${fakeKey('team')}\n`,
     );
@@ -54,12 +54,12 @@ describe('SSH key imports', () => {
       `/home/two/.ssh/authorized_keys 600\nown\n${fakeKey('ann1')}\n${fakeKey('ann2')}\n`,
     );
     expect(tree).toContain('/etc/hostname 644\nh\n');
-    expect(service.asked.at(-1)).toBe('/users/ann/keys');
+    expect(service.requestedPaths.at(-1)).toBe('/users/ann/keys');
   });
 
   it('omits URL passwords from log messages', async () => {
-    using dir = temporaryFolder();
-    await using service = await localService({
+    using dir = temporaryDir();
+    await using service = await startLocalService({
       '/user-data': '#cloud-config\nusers:\n  - nam: one\n',
       '/team.json': keyListJson('team'),
       '/none.json': '{}',
@@ -68,7 +68,7 @@ describe('SSH key imports', () => {
     const userEntry = (name: string): string =>
       `  - {name: ${name}, coreos-ssh-import-url: "http://ann:geh@eim@${host}/${name}.json"}\n`;
     const body = `users:\n${userEntry('team')}${userEntry('none')}`;
-    const file = put(dir.path, 'user-data', `#cloud-config\n${body}`);
+    const file = writeFileIn(dir.path, 'user-data', `#cloud-config\n${body}`);
     const rootFlag = `-root=${join(dir.path, 'root')}`;
 
     const fromFile = await runProgram([`-from-file=${file}`, rootFlag]);
@@ -84,22 +84,22 @@ describe('SSH key imports', () => {
   });
 
   it('does not fetch keys for a user that could not be created', async () => {
-    using dir = temporaryFolder();
-    await using service = await localService({});
-    const file = put(
+    using dir = temporaryDir();
+    await using service = await startLocalService({});
+    const file = writeFileIn(
       dir.path,
       'user-data',
       '#cloud-config\nusers: [{name: a, groups: [nope], coreos-ssh-import-github: ann}]\n',
     );
-    const machine = { ...machineAt('/nonexistent'), githubApi: service.root };
+    const machine = { ...fakeMachine('/nonexistent'), githubApi: service.root };
 
     await runProgram([`-from-file=${file}`, `-root=${dir.path}/root`], {}, machine);
 
-    expect(service.asked).toEqual([]);
+    expect(service.requestedPaths).toEqual([]);
   });
 
   it('reports a problem if no fetchKeys function is given', async () => {
-    using dir = temporaryFolder();
+    using dir = temporaryDir();
     const steps = planBody('users: [{name: a, coreos-ssh-import-github: b}]\n');
 
     const { problems } = await applyPlan(steps, rootTarget({ root: dir.path }));

@@ -3,9 +3,9 @@ import { gzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
 import { checkUserData } from '../src/check/check.js';
 import { renderPretty } from '../src/check/findings.js';
-import { applyOn, machineAt, runProgram } from './support/program.js';
-import { localService } from './support/servers.js';
-import { put, temporaryFolder } from './support/temporary.js';
+import { applyOnMachine, fakeMachine, runProgram } from './support/program.js';
+import { startLocalService } from './support/servers.js';
+import { writeFileIn, temporaryDir } from './support/temporary.js';
 
 const mebibyte = 1024 * 1024;
 const configOfSize = (bytes: number): string => '#cloud-config\n#'.padEnd(bytes, 'x');
@@ -13,9 +13,9 @@ const tooLarge = configOfSize(mebibyte + 1);
 
 describe('user-data size limit', () => {
   it('accepts a file of exactly 1 MiB, and rejects a larger one', async () => {
-    using dir = temporaryFolder();
-    const fileAtLimit = put(dir.path, 'a.yaml', configOfSize(mebibyte));
-    const oversizedFile = put(dir.path, 'b.yaml', tooLarge);
+    using dir = temporaryDir();
+    const fileAtLimit = writeFileIn(dir.path, 'a.yaml', configOfSize(mebibyte));
+    const oversizedFile = writeFileIn(dir.path, 'b.yaml', tooLarge);
 
     expect(await runProgram(['-validate', `-from-file=${fileAtLimit}`])).toMatchObject({
       code: 0,
@@ -31,7 +31,7 @@ describe('user-data size limit', () => {
     ['-from-configdrive=@', 'openstack/latest/user_data'],
     ['-from-waagent=@', 'CustomData'],
   ])('rejects more than 1 MiB from %s', async (flag, path) => {
-    const { code, stderr } = await applyOn({ [path]: tooLarge, provisioned: '' }, flag);
+    const { code, stderr } = await applyOnMachine({ [path]: tooLarge, provisioned: '' }, flag);
 
     expect(stderr).toContain(`@/${path}: larger than the limit of 1 MiB`);
     expect(code).toBe(1);
@@ -41,10 +41,10 @@ describe('user-data size limit', () => {
     ['-from-url', ''],
     ['-from-ec2-metadata', '2009-04-04/user-data'],
   ])('rejects more than 1 MiB from %s, without retrying', async (flag, path) => {
-    await using service = await localService((requestedPath) =>
+    await using service = await startLocalService((requestedPath) =>
       requestedPath === `/${path}` ? tooLarge : '',
     );
-    const machine = machineAt('/nonexistent');
+    const machine = fakeMachine('/nonexistent');
 
     const { code, stderr } = await runProgram(
       ['-validate', `${flag}=${service.root}`],
@@ -63,7 +63,10 @@ describe('user-data size limit', () => {
     const data = property('data', gzipSync(tooLarge).toString('base64'));
     const xml = `<E><PropertySection>${data}${property('data.encoding', 'gzip+base64')}</PropertySection></E>`;
 
-    const { code, stderr } = await applyOn({ 'ovf.xml': xml }, '-from-vmware-ovf-env=@/ovf.xml');
+    const { code, stderr } = await applyOnMachine(
+      { 'ovf.xml': xml },
+      '-from-vmware-ovf-env=@/ovf.xml',
+    );
 
     expect(stderr).toContain('it unpacks to more than 1 MiB');
     expect(code).toBe(1);
@@ -75,7 +78,7 @@ it.each([
   ['-from-waagent=@', 'SharedConfig.xml'],
   ['-from-vmware-ovf-env=@/ovf.xml', 'ovf.xml'],
 ])('rejects more than 4 MiB of metadata from %s', async (flag, path) => {
-  const { code, stderr } = await applyOn(
+  const { code, stderr } = await applyOnMachine(
     { [path]: ' '.repeat(4 * mebibyte + 1), provisioned: '' },
     flag,
   );

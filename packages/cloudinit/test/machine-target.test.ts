@@ -2,23 +2,23 @@
 // commands it runs.
 import { chmodSync, lstatSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Finished } from '@corral/units';
+import type { ProgramResult } from '@corral/units';
 import { describe, expect, it } from 'vitest';
 import { applyPlan } from '../src/apply/apply.js';
 import type { ApplyReport } from '../src/apply/apply.js';
 import { machineTarget } from '../src/apply/machine-target.js';
 import { planCloudConfig } from '../src/apply/plan.js';
-import { readBody } from './support/cloud-config.js';
-import { put, temporaryFolder, textOf } from './support/temporary.js';
+import { parseBody } from './support/cloud-config.js';
+import { writeFileIn, temporaryDir, readFileIn } from './support/temporary.js';
 
 /** Applies `body`. `results` maps command-line prefixes to fake results. All other commands succeed. */
 async function apply(
   body: string,
-  results: Readonly<Record<string, Finished>> = {},
+  results: Readonly<Record<string, ProgramResult>> = {},
   root?: string,
 ) {
-  using dir = temporaryFolder();
-  const { config } = readBody(body);
+  using dir = temporaryDir();
+  const { config } = parseBody(body);
   const commands: string[] = [];
   const inputs: (string | undefined)[] = [];
   const logLines: string[] = [];
@@ -41,7 +41,7 @@ async function apply(
   } catch (caught) {
     error = (caught as Error).message;
   }
-  return { ran: commands, inputs, report, error, said: logLines };
+  return { commands, inputs, report, error, logLines };
 }
 
 const configStarting = (unit: string): string =>
@@ -49,16 +49,16 @@ const configStarting = (unit: string): string =>
 
 describe('hostname', () => {
   it("sets the kernel's hostname and writes /etc/hostname", async () => {
-    using dir = temporaryFolder();
+    using dir = temporaryDir();
 
-    const { ran: commands } = await apply('hostname: core-01\n', {}, dir.path);
+    const { commands } = await apply('hostname: core-01\n', {}, dir.path);
 
     expect(commands).toEqual(['hostname -- core-01']);
-    expect(textOf(dir.path, 'etc/hostname')).toBe('core-01\n');
+    expect(readFileIn(dir.path, 'etc/hostname')).toBe('core-01\n');
   });
 
   it('does not set an unchanged hostname, which would fail in a container', async () => {
-    const { ran: commands, report } = await apply('hostname: now\n');
+    const { commands, report } = await apply('hostname: now\n');
 
     expect(commands).toEqual([]);
     expect(report?.lines).toEqual(['Set hostname to now']);
@@ -82,7 +82,7 @@ describe('units', () => {
       '    - {name: a.service, enable: true, content: "[Service]", command: start}\n' +
       '    - {name: b.socket, enable: true, runtime: true, command: restart}\n';
 
-    const { ran: commands, said: logLines } = await apply(units);
+    const { commands, logLines } = await apply(units);
 
     expect(commands).toEqual([
       'systemctl --no-reload --quiet --force enable -- a.service',
@@ -100,9 +100,9 @@ describe('units', () => {
   });
 
   it('skips daemon-reload if no unit file has changed since systemd started', async () => {
-    using dir = temporaryFolder();
+    using dir = temporaryDir();
     const body = 'coreos: {units: [{name: a.service, content: "[Service]", command: start}]}\n';
-    const socket = put(dir.path, 'run/systemd/private', '');
+    const socket = writeFileIn(dir.path, 'run/systemd/private', '');
     const unitFile = join(dir.path, 'etc/systemd/system/a.service');
     const first = await apply(body, {}, dir.path);
     // Simulate a restart of systemd. File timestamps are coarse, so repeat until the socket is
@@ -113,10 +113,10 @@ describe('units', () => {
     const second = await apply(body, {}, dir.path);
     const changed = await apply(body.replace('[Service]', '[Unit]'), {}, dir.path);
 
-    expect(first.ran).toEqual(['systemctl daemon-reload', 'systemctl start -- a.service']);
-    expect(second.ran).toEqual(['systemctl start -- a.service']);
+    expect(first.commands).toEqual(['systemctl daemon-reload', 'systemctl start -- a.service']);
+    expect(second.commands).toEqual(['systemctl start -- a.service']);
     expect(second.report?.lines).toEqual(first.report?.lines);
-    expect(changed.ran).toEqual(first.ran);
+    expect(changed.commands).toEqual(first.commands);
   });
 
   it.each([
@@ -175,7 +175,7 @@ describe('users', () => {
     '    no_user_group: true\n    system: true\n    no_log_init: true\n    shell: /bin/sh\n';
 
   it('runs useradd with the same arguments in the same order as the original', async () => {
-    const { ran: commands } = await apply(userWithAllFields, { 'id -u': { code: 1, output: '' } });
+    const { commands } = await apply(userWithAllFields, { 'id -u': { code: 1, output: '' } });
 
     expect(commands).toEqual([
       'id -u -- elroy',
@@ -186,7 +186,7 @@ describe('users', () => {
   });
 
   it('only sets the password of an existing user, and passes it on stdin', async () => {
-    const { ran: commands, inputs, report } = await apply(userWithAllFields);
+    const { commands, inputs, report } = await apply(userWithAllFields);
 
     expect(commands).toEqual(['id -u -- elroy', '/usr/sbin/chpasswd -e']);
     expect(inputs[1]).toBe('elroy:$6$x');
@@ -196,7 +196,7 @@ describe('users', () => {
   it("rejects a password with a newline, which could set another user's password", async () => {
     const body = 'users:\n  - name: elroy\n    passwd: "a\\nroot:b"\n';
 
-    const { error, ran: commands } = await apply(body);
+    const { error, commands } = await apply(body);
 
     expect(error).toContain('invalid passwd');
     expect(commands).toEqual([]);
@@ -214,8 +214,8 @@ describe('users', () => {
   });
 
   it.runIf(process.getuid?.() === 0)('makes the user the owner of the SSH key files', async () => {
-    using dir = temporaryFolder();
-    put(dir.path, 'etc/passwd', 'core:x:500:501::/home/core:/bin/bash\n');
+    using dir = temporaryDir();
+    writeFileIn(dir.path, 'etc/passwd', 'core:x:500:501::/home/core:/bin/bash\n');
     chmodSync(dir.path, 0o755);
 
     await apply('ssh_authorized_keys: [ssh-rsa x]\n', {}, dir.path);

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { runProgram } from './support/program.js';
-import { put, temporaryFolder, textOf } from './support/temporary.js';
+import { writeFileIn, temporaryDir, readFileIn } from './support/temporary.js';
 
 /** Creates a config drive with the given network configuration, and returns its path. */
 function writeDrive(dir: string, network: string): string {
@@ -14,12 +14,12 @@ function writeDrive(dir: string, network: string): string {
     'latest/user_data': '#cloud-config\nhostname: n1\n',
     'content/0000': network,
   };
-  for (const [name, text] of Object.entries(files)) put(drive, `openstack/${name}`, text);
+  for (const [name, text] of Object.entries(files)) writeFileIn(drive, `openstack/${name}`, text);
   return drive;
 }
 
 it('applies the network configuration of a config drive together with its cloud-config', async () => {
-  using dir = temporaryFolder();
+  using dir = temporaryDir();
   const drive = writeDrive(dir.path, 'iface eth0 inet dhcp\n');
   const root = join(dir.path, 'root');
 
@@ -27,15 +27,15 @@ it('applies the network configuration of a config drive together with its cloud-
   const { code, stderr } = await runProgram(args);
 
   expect(code, stderr).toBe(0);
-  expect(textOf(root, 'run/systemd/network/00-eth0.network')).toBe(
+  expect(readFileIn(root, 'run/systemd/network/00-eth0.network')).toBe(
     '[Match]\nName=eth0\n\n[Network]\nDHCP=true\n',
   );
-  expect(textOf(root, 'etc/hostname')).toBe('n1\n');
+  expect(readFileIn(root, 'etc/hostname')).toBe('n1\n');
   expect(stderr).toContain('run: ip link set dev eth0 down\n');
 });
 
 it('changes nothing if the network configuration is invalid or missing', async () => {
-  using dir = temporaryFolder();
+  using dir = temporaryDir();
   const drive = writeDrive(dir.path, 'iface eth0 inet ppp\n');
   const root = join(dir.path, 'root');
   const file = join(drive, 'openstack/latest/user_data');

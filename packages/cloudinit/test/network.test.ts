@@ -2,7 +2,7 @@
 // and loads kernel modules first.
 import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Finished } from '@corral/units';
+import type { ProgramResult } from '@corral/units';
 import { expect, it } from 'vitest';
 import { applyPlan } from '../src/apply/apply.js';
 import type { ApplyReport } from '../src/apply/apply.js';
@@ -12,8 +12,8 @@ import { rootTarget } from '../src/apply/root-target.js';
 import type { Target } from '../src/apply/target.js';
 import { emptyConfig } from '../src/config/config.js';
 import { convertNetconf } from '../src/netconf/index.js';
-import { machineAt } from './support/program.js';
-import { temporaryFolder } from './support/temporary.js';
+import { fakeMachine } from './support/program.js';
+import { temporaryDir } from './support/temporary.js';
 
 const interfacesFile = `iface bond0 inet dhcp
   bond-slaves eth0 eth1
@@ -33,16 +33,16 @@ function apply(target: Target): Promise<ApplyReport> {
 function createMachine(
   root: string,
   sysDirs: readonly string[],
-  fakeResult?: (line: string) => Finished | undefined,
-): { readonly target: Target; readonly ran: readonly string[] } {
+  fakeResult?: (line: string) => ProgramResult | undefined,
+): { readonly target: Target; readonly commands: readonly string[] } {
   for (const dir of sysDirs) mkdirSync(join(root, 'sys', dir), { recursive: true });
-  const { run, ran: commands } = machineAt(root, fakeResult);
-  return { target: machineTarget({ root, run }), ran: commands };
+  const { run, commands } = fakeMachine(root, fakeResult);
+  return { target: machineTarget({ root, run }), commands };
 }
 
 it('takes existing interfaces down and loads modules before writing the units', async () => {
-  using dir = temporaryFolder();
-  const { target, ran: commands } = createMachine(dir.path, ['class/net/eth0', 'class/net/bond0']);
+  using dir = temporaryDir();
+  const { target, commands } = createMachine(dir.path, ['class/net/eth0', 'class/net/bond0']);
 
   const { lines, problems } = await apply(target);
 
@@ -67,9 +67,9 @@ it('takes existing interfaces down and loads modules before writing the units', 
 });
 
 it('continues if an interface cannot be taken down, and skips modules that are already loaded', async () => {
-  using dir = temporaryFolder();
+  using dir = temporaryDir();
   const existingSysDirs = ['class/net/eth0', 'module/8021q', 'module/bonding'];
-  const { target, ran: commands } = createMachine(dir.path, existingSysDirs, (line) =>
+  const { target, commands } = createMachine(dir.path, existingSysDirs, (line) =>
     line.startsWith('ip ') ? { code: 2, output: 'not permitted\n' } : undefined,
   );
 
@@ -81,7 +81,7 @@ it('continues if an interface cannot be taken down, and skips modules that are a
 });
 
 it('fails if a kernel module cannot be loaded', async () => {
-  using dir = temporaryFolder();
+  using dir = temporaryDir();
   const { target } = createMachine(dir.path, [], (line) =>
     line.startsWith('modprobe') ? { code: 1, output: 'no such module' } : undefined,
   );
@@ -95,7 +95,7 @@ it('fails if a kernel module cannot be loaded', async () => {
 });
 
 it('writes the units under -root, and logs the commands to run on the machine', async () => {
-  using dir = temporaryFolder();
+  using dir = temporaryDir();
 
   const { lines } = await apply(rootTarget({ root: dir.path }));
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { readLibraryTree } from '../src/read/library-tree.js';
-import { readPlainTree } from '../src/read/plain-tree.js';
+import { readFastTree } from '../src/read/plain-tree.js';
 
 const examplesDir = join(import.meta.dirname, '../../../examples');
 const files = [join(import.meta.dirname, 'corpus'), examplesDir].flatMap((dir) =>
@@ -16,7 +16,7 @@ const files = [join(import.meta.dirname, 'corpus'), examplesDir].flatMap((dir) =
 
 /** Asserts that both parsers produce the same tree. Returns false if the fast parser does not support the text. */
 function compareWithLibrary(text: string): boolean {
-  const tree = readPlainTree(text);
+  const tree = readFastTree(text);
   if (tree !== undefined) expect(tree, JSON.stringify(text)).toEqual(readLibraryTree(text));
   return tree !== undefined;
 }

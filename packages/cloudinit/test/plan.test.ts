@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { planCloudConfig } from '../src/apply/plan.js';
 import type { Step } from '../src/apply/plan.js';
-import { planBody, readBody } from './support/cloud-config.js';
+import { planBody, parseBody } from './support/cloud-config.js';
 
 /** Summarizes each step in one line, omitting the unmask steps of the four implicit units. */
 function summarize(steps: readonly Step[]): string[] {
@@ -18,7 +18,7 @@ function summarize(steps: readonly Step[]): string[] {
 
 describe('items that can fail', () => {
   it('reports each invalid item to onFailure, and plans the others', () => {
-    const { config } = readBody(
+    const { config } = parseBody(
       'manage_etc_hosts: true\nwrite_files:\n' +
         '  - {content: a}\n  - {path: /b, encoding: rot}\n  - {path: /c, permissions: x}\n' +
         '  - {path: /d}\ncoreos:\n  update: {reboot-strategy: bad}\n  units:\n' +

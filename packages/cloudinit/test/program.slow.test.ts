@@ -6,7 +6,7 @@ import { gzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
 import { runProgram as run } from './support/program.js';
 import type { Result } from './support/program.js';
-import { put, temporaryFolder, treeText } from './support/temporary.js';
+import { writeFileIn, temporaryDir, dumpTree } from './support/temporary.js';
 
 const bin = join(import.meta.dirname, '../bin/coreos-cloudinit.js');
 const articleDir = join(import.meta.dirname, '../../../examples/article');
@@ -15,11 +15,11 @@ async function runWithUserData(
   text: string | Buffer,
   buildArgs: (file: string, root: string) => string[],
 ): Promise<Result & { tree: string }> {
-  using dir = temporaryFolder();
-  const file = put(dir.path, 'user-data', text);
+  using dir = temporaryDir();
+  const file = writeFileIn(dir.path, 'user-data', text);
   const root = join(dir.path, 'root');
   const result = await run(buildArgs(file, root), { COREOS_PRIVATE_IPV4: '10.9.8.7' });
-  const tree = treeText(dir.path).replace(/^== \/user-data.*\n[^]*?(?=^== |$(?![^]))/m, '');
+  const tree = dumpTree(dir.path).replace(/^== \/user-data.*\n[^]*?(?=^== |$(?![^]))/m, '');
   return { ...result, tree };
 }
 
@@ -290,12 +290,12 @@ describe('applying user-data', () => {
 });
 
 it('produces the same output and exit codes in the built binary as in-process', async () => {
-  using dir = temporaryFolder();
+  using dir = temporaryDir();
   const text = '#cloud-config\nhostname: a-$private_ipv4\nbogus: 1\n';
-  const file = put(dir.path, 'user-data', text);
+  const file = writeFileIn(dir.path, 'user-data', text);
   // The report for this file is larger than a pipe buffer.
   const keys = Array.from({ length: 10_000 }, (_, i) => `bogus-${i}: 1\n`);
-  const invalidFile = put(dir.path, 'wrong', `#cloud-config\n${keys.join('')}`);
+  const invalidFile = writeFileIn(dir.path, 'wrong', `#cloud-config\n${keys.join('')}`);
   const environment = { PATH: '/usr/bin:/bin', COREOS_PRIVATE_IPV4: '10.9.8.7' };
   const commandLines = (root: string): string[][] => [
     ['-version'],
@@ -313,13 +313,13 @@ it('produces the same output and exit codes in the built binary as in-process', 
   for (const args of commandLines('here')) inProcess.push(await run(args, environment));
 
   expect(built).toEqual(inProcess);
-  expect(treeText(join(dir.path, 'built'))).toContain('/etc/hostname 644\na-10.9.8.7\n');
+  expect(dumpTree(join(dir.path, 'built'))).toContain('/etc/hostname 644\na-10.9.8.7\n');
 });
 
 it.each(['reference', 'pretty'])('escapes control characters in the %s report', async (format) => {
-  using dir = temporaryFolder();
+  using dir = temporaryDir();
   const body = 'hostname: "a\\e[2J\\nb"\n"\\e]0;title\\a": 1\n';
-  const file = put(dir.path, 'user-data', `#cloud-config\n${body}`);
+  const file = writeFileIn(dir.path, 'user-data', `#cloud-config\n${body}`);
 
   const root = `-root=${join(dir.path, 'root')}`;
   const { stderr } = await run([`-from-file=${file}`, root, `-report=${format}`]);

@@ -6,8 +6,8 @@ import { applyPlan } from '../src/apply/apply.js';
 import type { ApplyReport } from '../src/apply/apply.js';
 import { planCloudConfig } from '../src/apply/plan.js';
 import { rootTarget } from '../src/apply/root-target.js';
-import { planBody, readBody } from './support/cloud-config.js';
-import { put, temporaryFolder, textOf, treeText } from './support/temporary.js';
+import { planBody, parseBody } from './support/cloud-config.js';
+import { writeFileIn, temporaryDir, readFileIn, dumpTree } from './support/temporary.js';
 
 function apply(root: string, body: string, addresses = {}): Promise<ApplyReport> {
   return applyPlan(planBody(body, addresses), rootTarget({ root }));
@@ -15,7 +15,7 @@ function apply(root: string, body: string, addresses = {}): Promise<ApplyReport>
 
 describe('confinement to the root directory', () => {
   it('rejects the real root of this machine, also through a symlink', () => {
-    using dir = temporaryFolder();
+    using dir = temporaryDir();
     const link = join(dir.path, 'link');
     symlinkSync('/', link);
 
@@ -25,52 +25,52 @@ describe('confinement to the root directory', () => {
   });
 
   it('stays inside the root if a parent directory is a symlink to the outside', async () => {
-    using outside = temporaryFolder();
-    using dir = temporaryFolder();
+    using outside = temporaryDir();
+    using dir = temporaryDir();
     symlinkSync(outside.path, join(dir.path, 'absolute'));
     symlinkSync(relative(dir.path, outside.path), join(dir.path, 'relative'));
 
     await apply(dir.path, 'write_files: [{path: /absolute/a}, {path: /relative/b}]\n');
 
     expect(readdirSync(outside.path)).toEqual([]);
-    expect(treeText(dir.path)).toContain('/a 644');
-    expect(treeText(dir.path)).toContain('/b 644');
+    expect(dumpTree(dir.path)).toContain('/a 644');
+    expect(dumpTree(dir.path)).toContain('/b 644');
   });
 
   it('replaces a symlink instead of writing to its target', async () => {
-    using outside = temporaryFolder();
-    using dir = temporaryFolder();
-    put(outside.path, 'secret', 'old\n');
+    using outside = temporaryDir();
+    using dir = temporaryDir();
+    writeFileIn(outside.path, 'secret', 'old\n');
     symlinkSync(join(outside.path, 'secret'), join(dir.path, 'a'));
 
     await apply(dir.path, 'write_files: [{path: /a, content: new}]\n');
 
-    expect(textOf(outside.path, 'secret')).toBe('old\n');
-    expect(textOf(dir.path, 'a')).toBe('new');
+    expect(readFileIn(outside.path, 'secret')).toBe('old\n');
+    expect(readFileIn(dir.path, 'a')).toBe('new');
   });
 
   it('resolves the symlink of a masked unit inside the root', async () => {
-    using dir = temporaryFolder();
+    using dir = temporaryDir();
     await apply(dir.path, 'coreos: {units: [{name: a.service, mask: true}]}\n');
 
     const second = apply(dir.path, 'write_files: [{path: /etc/systemd/system/a.service/x}]\n');
 
     await second;
     expect(existsSync('/dev/null/x')).toBe(false);
-    expect(treeText(dir.path)).toContain('== /dev/null/x 644');
+    expect(dumpTree(dir.path)).toContain('== /dev/null/x 644');
   });
 
   it.each(['/../../x', '../x', '/a/../../x'])('keeps the path %s inside the root', async (path) => {
-    using dir = temporaryFolder();
+    using dir = temporaryDir();
     const root = join(dir.path, 'inner/root');
 
     await apply(root, `write_files: [{path: "${path}"}]\n`);
 
-    expect(treeText(dir.path)).toBe('== /inner/root/x 644\n');
+    expect(dumpTree(dir.path)).toBe('== /inner/root/x 644\n');
   });
 
   it('creates no link outside the root for a WantedBy= with a path in it', async () => {
-    using dir = temporaryFolder();
+    using dir = temporaryDir();
     const root = join(dir.path, 'root');
     const escapingTarget = `${'../'.repeat(12)}${dir.path}/evil`;
 
@@ -81,25 +81,25 @@ describe('confinement to the root directory', () => {
     );
 
     expect(readdirSync(dir.path)).toEqual(['root']);
-    expect(treeText(root)).toContain(
+    expect(dumpTree(root)).toContain(
       '== /etc/systemd/system/ok.target.wants/a.service -> /etc/systemd/system/a.service',
     );
   });
 
   it('does not read passwd through a symlink to the outside', async () => {
-    using outside = temporaryFolder();
-    using dir = temporaryFolder();
-    put(outside.path, 'passwd', 'evil:x:0:0::/:/bin/sh\n');
+    using outside = temporaryDir();
+    using dir = temporaryDir();
+    writeFileIn(outside.path, 'passwd', 'evil:x:0:0::/:/bin/sh\n');
     mkdirSync(join(dir.path, 'etc'));
     symlinkSync(join(outside.path, 'passwd'), join(dir.path, 'etc/passwd'));
 
     await apply(dir.path, 'users: [{name: bob}]\n');
 
-    expect(textOf(dir.path, 'etc/passwd')).not.toContain('evil');
+    expect(readFileIn(dir.path, 'etc/passwd')).not.toContain('evil');
   });
 
   it('fails on a symlink loop', async () => {
-    using dir = temporaryFolder();
+    using dir = temporaryDir();
     symlinkSync('b', join(dir.path, 'a'));
     symlinkSync('a', join(dir.path, 'b'));
 
@@ -110,7 +110,7 @@ describe('confinement to the root directory', () => {
   });
 
   it('follows symlinks within the root, as in a merged /usr', async () => {
-    using dir = temporaryFolder();
+    using dir = temporaryDir();
     mkdirSync(join(dir.path, 'usr/lib'), { recursive: true });
     symlinkSync('usr/lib', join(dir.path, 'lib'));
     symlinkSync('/run', join(dir.path, 'usr/run'));
@@ -124,7 +124,7 @@ describe('confinement to the root directory', () => {
 
 describe('write_files', () => {
   it('writes the exact bytes and mode, regardless of the umask', async () => {
-    using dir = temporaryFolder();
+    using dir = temporaryDir();
     const previousUmask = process.umask(0o077);
 
     await apply(
@@ -139,7 +139,7 @@ describe('write_files', () => {
   });
 
   it('reports an owner that does not exist under the root', async () => {
-    using dir = temporaryFolder();
+    using dir = temporaryDir();
 
     const { problems } = await apply(dir.path, 'write_files: [{path: /a, owner: nobody-here}]\n');
 
@@ -149,10 +149,10 @@ describe('write_files', () => {
   });
 
   it('fails without leaving files behind if a parent is a file or the target is a directory', async () => {
-    using dir = temporaryFolder();
-    put(dir.path, 'file', 'x');
-    put(dir.path, 'folder/x', 'x');
-    const treeBefore = treeText(dir.path);
+    using dir = temporaryDir();
+    writeFileIn(dir.path, 'file', 'x');
+    writeFileIn(dir.path, 'folder/x', 'x');
+    const treeBefore = dumpTree(dir.path);
 
     await expect(apply(dir.path, 'write_files: [{path: /file/a}]\n')).rejects.toMatchObject({
       code: 'E_APPLY',
@@ -161,25 +161,25 @@ describe('write_files', () => {
     await expect(apply(dir.path, 'write_files: [{path: /folder}]\n')).rejects.toThrow(
       /^writing \/folder failed: EISDIR/,
     );
-    expect(treeText(dir.path)).toBe(treeBefore);
+    expect(dumpTree(dir.path)).toBe(treeBefore);
   });
 
   it('accepts a root that is relative to the working directory', async () => {
-    using dir = temporaryFolder();
+    using dir = temporaryDir();
     const root = `./${relative(process.cwd(), dir.path)}/x/`;
 
     await apply(root, 'write_files: [{path: /etc/a}]\n');
 
-    expect(treeText(dir.path)).toBe('== /x/etc/a 644\n');
+    expect(dumpTree(dir.path)).toBe('== /x/etc/a 644\n');
   });
 });
 
 describe('masking units', () => {
   it('replaces the unit file with a mask, and unmasks only runtime units', async () => {
-    using dir = temporaryFolder();
-    put(dir.path, 'etc/systemd/system/a.service', '[Unit]\n');
-    put(dir.path, 'run/systemd/system/b.service', '');
-    put(dir.path, 'run/systemd/system/c.service', '[Unit]\n');
+    using dir = temporaryDir();
+    writeFileIn(dir.path, 'etc/systemd/system/a.service', '[Unit]\n');
+    writeFileIn(dir.path, 'run/systemd/system/b.service', '');
+    writeFileIn(dir.path, 'run/systemd/system/c.service', '[Unit]\n');
 
     const { lines } = await apply(
       dir.path,
@@ -187,7 +187,7 @@ describe('masking units', () => {
         '    - {name: c.service, runtime: true}\n    - {name: etcd.service, mask: true, runtime: true}\n',
     );
 
-    expect(treeText(dir.path)).toBe(
+    expect(dumpTree(dir.path)).toBe(
       '== /etc/systemd/system/a.service -> /dev/null\n== /run/systemd/system/c.service 644\n[Unit]\n',
     );
     expect(lines).toContain(
@@ -198,51 +198,55 @@ describe('masking units', () => {
 
 describe('generated files', () => {
   it('replaces the first line with each prefix in update.conf, and appends the other values', async () => {
-    using dir = temporaryFolder();
-    put(dir.path, 'usr/share/coreos/update.conf', '# c\nSERVERX=1\nGROUP=stable\nGROUP=two');
+    using dir = temporaryDir();
+    writeFileIn(
+      dir.path,
+      'usr/share/coreos/update.conf',
+      '# c\nSERVERX=1\nGROUP=stable\nGROUP=two',
+    );
 
     await apply(
       dir.path,
       'coreos: {update: {server: http://s/, group: beta, reboot-strategy: reboot}}\n',
     );
 
-    expect(textOf(dir.path, 'etc/coreos/update.conf')).toBe(
+    expect(readFileIn(dir.path, 'etc/coreos/update.conf')).toBe(
       '# c\nSERVER=http://s/\nGROUP=beta\nGROUP=two\nREBOOT_STRATEGY=reboot\n',
     );
   });
 
   it('creates update.conf from scratch and reports a problem if the root has none', async () => {
-    using dir = temporaryFolder();
+    using dir = temporaryDir();
 
     const { problems } = await apply(dir.path, 'coreos: {update: {reboot-strategy: off}}\n');
 
-    expect(textOf(dir.path, 'etc/coreos/update.conf')).toBe('REBOOT_STRATEGY=off\n');
+    expect(readFileIn(dir.path, 'etc/coreos/update.conf')).toBe('REBOOT_STRATEGY=off\n');
     expect(problems).toEqual([
       'found no existing update.conf; creating /etc/coreos/update.conf from scratch',
     ]);
   });
 
   it('reads update.conf and /etc/environment with a byte order mark and CRLF line endings', async () => {
-    using dir = temporaryFolder();
-    put(dir.path, 'etc/coreos/update.conf', '\uFEFFGROUP=stable\r\n# mine\r\n');
-    put(dir.path, 'etc/environment', '\uFEFFCOREOS_PUBLIC_IPV4=old\r\n');
+    using dir = temporaryDir();
+    writeFileIn(dir.path, 'etc/coreos/update.conf', '\uFEFFGROUP=stable\r\n# mine\r\n');
+    writeFileIn(dir.path, 'etc/environment', '\uFEFFCOREOS_PUBLIC_IPV4=old\r\n');
 
     await apply(dir.path, 'coreos: {update: {group: beta}}\n', { publicIpv4: '1.2.3.4' });
 
-    expect(textOf(dir.path, 'etc/coreos/update.conf')).toBe('GROUP=beta\n# mine\n');
-    expect(textOf(dir.path, 'etc/environment')).toBe('COREOS_PUBLIC_IPV4=1.2.3.4\n');
+    expect(readFileIn(dir.path, 'etc/coreos/update.conf')).toBe('GROUP=beta\n# mine\n');
+    expect(readFileIn(dir.path, 'etc/environment')).toBe('COREOS_PUBLIC_IPV4=1.2.3.4\n');
   });
 
   it('keeps the other lines of /etc/environment, and does not rewrite it if nothing changes', async () => {
-    using dir = temporaryFolder();
-    put(dir.path, 'etc/environment', '# a\r\nCOREOS_PRIVATE_IPV4=old\r\nX=1');
+    using dir = temporaryDir();
+    writeFileIn(dir.path, 'etc/environment', '# a\r\nCOREOS_PRIVATE_IPV4=old\r\nX=1');
     const addresses = { privateIpv4: '10.0.0.1', publicIpv4: '1.2.3.4' };
 
     await apply(dir.path, '', addresses);
     const { ino } = lstatSync(join(dir.path, 'etc/environment'));
     const { lines } = await apply(dir.path, '', addresses);
 
-    expect(textOf(dir.path, 'etc/environment')).toBe(
+    expect(readFileIn(dir.path, 'etc/environment')).toBe(
       '# a\nCOREOS_PRIVATE_IPV4=10.0.0.1\nX=1\nCOREOS_PUBLIC_IPV4=1.2.3.4\n',
     );
     expect(lstatSync(join(dir.path, 'etc/environment')).ino).toBe(ino);
@@ -250,11 +254,11 @@ describe('generated files', () => {
   });
 
   it('writes the new hostname to /etc/hosts', async () => {
-    using dir = temporaryFolder();
+    using dir = temporaryDir();
 
     await apply(dir.path, 'hostname: core-01\nmanage_etc_hosts: localhost\n');
 
-    expect(treeText(dir.path)).toBe(
+    expect(dumpTree(dir.path)).toBe(
       '== /etc/hostname 644\ncore-01\n== /etc/hosts 644\n127.0.0.1 core-01\n',
     );
   });
@@ -262,7 +266,7 @@ describe('generated files', () => {
 
 describe('units', () => {
   it('reports a unit file that cannot be parsed, and enables the other units', async () => {
-    using dir = temporaryFolder();
+    using dir = temporaryDir();
 
     const { problems, lines } = await apply(
       dir.path,
@@ -326,13 +330,13 @@ it('changes nothing when a plan is applied a second time', async () => {
   );
   await fc.assert(
     fc.asyncProperty(configs, async (values) => {
-      using dir = temporaryFolder();
-      const { config } = readBody(`${JSON.stringify(values)}\n`);
+      using dir = temporaryDir();
+      const { config } = parseBody(`${JSON.stringify(values)}\n`);
       const onFailure = (): void => undefined;
       const applyAndDump = async (): Promise<string> => {
         const steps = planCloudConfig(config, { privateIpv4: '10.0.0.1' }, { onFailure });
         await applyPlan(steps, rootTarget({ root: dir.path }), { onFailure });
-        return treeText(dir.path);
+        return dumpTree(dir.path);
       };
 
       const firstTree = await applyAndDump();

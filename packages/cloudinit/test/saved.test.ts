@@ -56,13 +56,13 @@ function normalize(data: UserData, lineOffset = 0): unknown {
 
 const examples = [...exampleTexts, trickyConfig].map((text) => ({
   text,
-  clean: normalize(parse(Buffer.from(text))),
+  expected: normalize(parse(Buffer.from(text))),
 }));
 
 type FileFormat = {
   readonly name: string;
-  readonly save: (text: string) => string | Buffer;
-  readonly down?: number;
+  readonly encode: (text: string) => string | Buffer;
+  readonly lineOffset?: number;
   readonly note?: string;
 };
 
@@ -71,62 +71,62 @@ const utf16 = (text: string): Buffer => Buffer.from(text, 'utf16le');
 const headerWarning = 'CoreOS requires #cloud-config';
 
 const formats: readonly FileFormat[] = [
-  { name: 'a byte-order mark', save: (text) => `\uFEFF${text}`, note: 'with a byte-order mark' },
-  { name: 'UTF-16', save: (text) => utf16(`\uFEFF${text}`), note: 'rejects UTF-16' },
-  { name: 'big-endian UTF-16', save: (text) => utf16(text).swap16(), note: 'rejects UTF-16' },
-  { name: 'CRLF line endings', save: withLineEnding('\r\n') },
-  { name: 'CR line endings', save: withLineEnding('\r'), note: 'rejects CR line endings' },
+  { name: 'a byte-order mark', encode: (text) => `\uFEFF${text}`, note: 'with a byte-order mark' },
+  { name: 'UTF-16', encode: (text) => utf16(`\uFEFF${text}`), note: 'rejects UTF-16' },
+  { name: 'big-endian UTF-16', encode: (text) => utf16(text).swap16(), note: 'rejects UTF-16' },
+  { name: 'CRLF line endings', encode: withLineEnding('\r\n') },
+  { name: 'CR line endings', encode: withLineEnding('\r'), note: 'rejects CR line endings' },
   {
     name: 'mixed line endings',
     // Leave the first of two consecutive newlines alone, because CR followed by LF would be read as
     // a single CRLF.
-    save: (text) =>
+    encode: (text) =>
       text.replace(/\n(?!\n)/g, (_, offset: number) => ['\n', '\r\n', '\r'][offset % 3] ?? ''),
   },
-  { name: 'whitespace after the header', save: (text) => text.replace('\n', ' \t\u00a0\n') },
+  { name: 'whitespace after the header', encode: (text) => text.replace('\n', ' \t\u00a0\n') },
   {
     name: 'a leading document marker',
-    save: (text) => `---\n${text}`,
-    down: 1,
+    encode: (text) => `---\n${text}`,
+    lineOffset: 1,
     note: `${headerWarning} on the first line, before this document marker`,
   },
   {
     name: 'leading empty lines',
-    save: (text) => `\n  \n${text}`,
-    down: 2,
+    encode: (text) => `\n  \n${text}`,
+    lineOffset: 2,
     note: `${headerWarning} on the first line, before this empty line`,
   },
   {
     name: 'leading comments',
-    save: (text) => `# grün --- \n##\n#\n${text}`,
-    down: 3,
+    encode: (text) => `# grün --- \n##\n#\n${text}`,
+    lineOffset: 3,
     note: `${headerWarning} on the first line, before this comment`,
   },
   {
     name: 'a code fence',
-    save: (text) => `\`\`\`\n${text}\`\`\`\n\n`,
-    down: 1,
+    encode: (text) => `\`\`\`\n${text}\`\`\`\n\n`,
+    lineOffset: 1,
     note: `${headerWarning} on the first line, before this code fence`,
   },
   {
     name: 'a code fence that names a language',
-    save: (text) => `~~~ yaml\n\n---\n${text}~~~`,
-    down: 3,
+    encode: (text) => `~~~ yaml\n\n---\n${text}~~~`,
+    lineOffset: 3,
     note: 'before this code fence',
   },
   {
     name: 'only a closing code fence',
-    save: (text) => `${text}\`\`\`\n`,
+    encode: (text) => `${text}\`\`\`\n`,
     note: 'fails on this Markdown code fence',
   },
-  { name: 'gzip', save: (text) => gzipSync(text) },
+  { name: 'gzip', encode: (text) => gzipSync(text) },
 ];
 
 describe('cloud-config file formats', () => {
   it.each(formats)(
     'parses a file with $name like the plain file',
-    ({ save: encode, down: lineOffset = 0, note }) => {
-      for (const { text, clean: expected } of examples) {
+    ({ encode, lineOffset = 0, note }) => {
+      for (const { text, expected } of examples) {
         const parsed = parse(Buffer.from(encode(text)));
 
         expect(normalize(parsed, lineOffset)).toEqual(expected);
@@ -157,10 +157,10 @@ describe('cloud-config file formats', () => {
         }),
         fc.constantFrom(
           ...formats.filter(
-            ({ name, down: lineOffset = 0 }) => !name.includes('fence') && lineOffset === 0,
+            ({ name, lineOffset = 0 }) => !name.includes('fence') && lineOffset === 0,
           ),
         ),
-        (tokens, { save: encode }) => {
+        (tokens, { encode }) => {
           const text = `#cloud-config\n${tokens.join('')}\n`;
 
           const parsed = parse(Buffer.from(encode(text)));

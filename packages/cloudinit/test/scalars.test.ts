@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { plainScalar } from '../src/read/scalars.js';
+import { resolvePlainScalar } from '../src/read/scalars.js';
 import { readTree } from '../src/read/tree.js';
 
 describe('resolvePlainScalar', () => {
@@ -7,11 +7,11 @@ describe('resolvePlainScalar', () => {
     'y Y yes Yes YES true True TRUE on On ON n N no No NO false False FALSE off Off OFF';
 
   it.each(booleans.split(' '))('resolves %s to a boolean', (text) => {
-    expect(plainScalar(text)).toEqual({ type: 'bool', value: /^(y|t|on)/i.test(text) });
+    expect(resolvePlainScalar(text)).toEqual({ type: 'bool', value: /^(y|t|on)/i.test(text) });
   });
 
   it.each(['', '~', 'null', 'Null', 'NULL'])('resolves "%s" to null', (text) => {
-    expect(plainScalar(text)).toEqual({ type: 'null' });
+    expect(resolvePlainScalar(text)).toEqual({ type: 'null' });
   });
 
   it.each([
@@ -26,7 +26,7 @@ describe('resolvePlainScalar', () => {
     ['1_000', 1000n],
     ['18446744073709551615', 18446744073709551615n],
   ])('resolves %s to the integer %s', (text, value) => {
-    expect(plainScalar(text)).toEqual({ type: 'int', value });
+    expect(resolvePlainScalar(text)).toEqual({ type: 'int', value });
   });
 
   it.each([
@@ -41,21 +41,21 @@ describe('resolvePlainScalar', () => {
     ['-.INF', -Infinity],
     ['.NaN', Number.NaN],
   ])('resolves %s to the float %s', (text, value) => {
-    expect(plainScalar(text)).toEqual({ type: 'float', value });
+    expect(resolvePlainScalar(text)).toEqual({ type: 'float', value });
   });
 
   // The original's YAML library parses neither base-60 numbers nor dates.
   it.each(['20:30', '190:20:30', '2015-01-01', '2015-01-01T00:00:00Z', 'yEs', 'nUll', 'etcd-lock'])(
     'keeps %s as a string',
     (text) => {
-      expect(plainScalar(text)).toEqual({ type: 'string', value: text });
+      expect(resolvePlainScalar(text)).toEqual({ type: 'string', value: text });
     },
   );
 
   it.each(['0x', '0o', '0b2', '1.2.3', '-', '+', '.', '1e', '--1', '0xfg'])(
     'keeps the malformed number %s as a string',
     (text) => {
-      expect(plainScalar(text).type).toBe('string');
+      expect(resolvePlainScalar(text).type).toBe('string');
     },
   );
 });

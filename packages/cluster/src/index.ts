@@ -12,7 +12,7 @@ export type { MeantCluster } from './client/unknown-cluster.js';
 export { endAbandoned } from './client/leftovers.js';
 export { mountPoints } from './model/home/mounts.js';
 export { asUnfitFolder } from './model/home/unfit-folder.js';
-export { removeTemporary } from '@corral/kit/temporary';
+export { removeTempDir } from '@corral/kit/temporary';
 export { recoverClusters } from './client/leftovers.js';
 export type { RuntimeKind } from './model/plan/cluster-plan.js';
 export { requestFailureKinds } from './model/runtime/request-failures.js';
@@ -130,3 +130,9 @@ export type {
   Workload,
   WorkloadOptions,
 } from '@corral/trials';
+
+// Deprecated aliases for names that earlier releases exported.
+export {
+  /** @deprecated Use `removeTempDir`. */
+  removeTempDir as removeTemporary,
+} from '@corral/kit/temporary';

@@ -3,7 +3,7 @@
 import { randomBytes } from 'node:crypto';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { ownUserId } from '@corral/kit';
+import { currentUserId } from '@corral/kit';
 import { test as base } from '@corral/trials/vitest';
 import { endAbandoned } from './client/leftovers.js';
 import { Cluster } from './client/cluster.js';
@@ -19,7 +19,7 @@ const usual: TestSpec = {};
 /** Each test boots a cluster, and a warning about its settings is printed once. */
 const warned = new Set<string>();
 /** Where clusters of tests live, of all test runs of this user. */
-export const testHome = join(tmpdir(), `corral-tests-${ownUserId()}`);
+export const testHome = join(tmpdir(), `corral-tests-${currentUserId()}`);
 
 /**
  * vitest's own, with `cluster`, made when a test asks for it and gone afterwards. `spec` says what it

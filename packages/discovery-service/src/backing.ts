@@ -4,8 +4,8 @@
 import { Agent, request as httpRequest } from 'node:http';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { Agent as TlsAgent, request as httpsRequest } from 'node:https';
-import { Connections, isUnknownPath, whyWithoutV2 } from '@corral/etcd-client';
-import { CodedError, errorMessage, unbracketed } from '@corral/kit';
+import { Connections, isUnknownPath, explainMissingV2 } from '@corral/etcd-client';
+import { CodedError, errorMessage, unbracketHost } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 
 export class DiscoveryServiceError extends CodedError<
@@ -51,7 +51,7 @@ export class BackingStore {
   }
 
   /** Rejects with `DiscoveryServiceError` if the store does not respond. */
-  async exchange(
+  async request(
     method: 'GET' | 'PUT' | 'DELETE',
     path: string,
     value?: string,
@@ -69,11 +69,11 @@ export class BackingStore {
   }
 
   /** Rejects with `DiscoveryServiceError` if the store lacks the v2 API, in which tokens are kept. */
-  async check(): Promise<void> {
-    const storeResponse = await this.exchange('GET', '').catch(() => undefined);
+  async checkV2Support(): Promise<void> {
+    const storeResponse = await this.request('GET', '').catch(() => undefined);
     if (storeResponse === undefined || !isUnknownPath(storeResponse)) return;
     const reason =
-      (await whyWithoutV2(this.#connections, this.url)) ?? 'it does not serve the etcd v2 API';
+      (await explainMissingV2(this.#connections, this.url)) ?? 'it does not serve the etcd v2 API';
     const message = `cannot save tokens in the store at ${this.url}: ${reason}`;
     throw new DiscoveryServiceError('E_DISCOVERY_STORE', message);
   }
@@ -124,7 +124,7 @@ export class BackingStore {
     timeoutMs: number | undefined,
   ): ReturnType<typeof httpRequest> {
     return (this.#isSecure ? httpsRequest : httpRequest)({
-      host: unbracketed(this.#url.hostname),
+      host: unbracketHost(this.#url.hostname),
       port: this.#url.port,
       method,
       path: `/v2/keys${path}`,

@@ -2,12 +2,12 @@
 // variables.
 import { parseArgs } from 'node:util';
 import {
-  argumentsMessage,
+  parseArgsErrorMessage,
   errorMessage,
-  leniency,
-  pairProblem,
+  legacyCipherOptions,
+  checkKeyPair,
   readPemFile,
-  unbracketed,
+  unbracketHost,
 } from '@corral/kit';
 import { DiscoveryServiceError } from './backing.js';
 import { isToken } from './tokens.js';
@@ -90,7 +90,7 @@ function parseFlags(args: readonly string[]) {
       },
     }).values;
   } catch (error) {
-    throw flagsError(argumentsMessage(error));
+    throw flagsError(parseArgsErrorMessage(error));
   }
 }
 
@@ -99,7 +99,7 @@ function readListenAddress(flag: string, text: string): ListenAddress {
   if (match === null || Number(match[2]) > 65_535)
     throw flagsError(`${flag} ${text} is not HOST:PORT`);
   const host = match[1] === '' ? '0.0.0.0' : (match[1] ?? '');
-  return { host: unbracketed(host), port: Number(match[2]) };
+  return { host: unbracketHost(host), port: Number(match[2]) };
 }
 
 function readToken(text: string, strict: boolean): { name: string; size: number } {
@@ -140,8 +140,8 @@ function readUrl(flag: '--etcd' | '--host', text: string | undefined): string | 
 
 function readKeyPair(certFile: string, keyFile: string): TlsConfig {
   const [cert, key] = [readFile(certFile), readFile(keyFile)];
-  const problem = pairProblem(cert, key);
-  if (problem === undefined) return { cert, key, ...leniency([cert]) };
+  const problem = checkKeyPair(cert, key);
+  if (problem === undefined) return { cert, key, ...legacyCipherOptions([cert]) };
   throw flagsError(`cannot serve TLS with ${certFile} and ${keyFile}: ${problem}`);
 }
 

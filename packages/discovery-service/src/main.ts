@@ -1,7 +1,7 @@
 // The discovery-service process.
 import {
   errorMessage,
-  joinOwner,
+  connectToOwner,
   jsonLogger,
   randomPrng,
   systemClock,
@@ -11,7 +11,7 @@ import { readServiceConfig, helpText } from './config.js';
 import type { ServiceConfig } from './config.js';
 import { startDiscoveryService } from './server.js';
 
-const owner = joinOwner(process.env, () => process.exit(1));
+const owner = connectToOwner(process.env, () => process.exit(1));
 const logger = jsonLogger({
   clock: systemClock,
   write: (line) => process.stderr.write(line),

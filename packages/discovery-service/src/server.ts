@@ -1,7 +1,7 @@
 // Starts the service: the store (embedded, or any etcd), the routes and the listeners.
 import { createServer } from 'node:http';
 import type { IncomingMessage, RequestListener, Server, ServerResponse } from 'node:http';
-import { bracketed, errorMessage, systemErrorCode, takeRawLines } from '@corral/kit';
+import { bracketHost, errorMessage, systemErrorCode, acceptRawRequestLines } from '@corral/kit';
 import type { AddressInfo } from 'node:net';
 import type { Clock, Logger, Prng } from '@corral/kit';
 import { startEmbeddedStore } from '@corral/kv-raft';
@@ -49,7 +49,7 @@ export async function startDiscoveryService(
   const embedded = options.etcd === undefined ? await startEmbeddedStore(options) : undefined;
   const store = new BackingStore({ url: embedded?.clientUrl ?? options.etcd ?? '', clock, ca });
   const scheme = tls === undefined ? 'http' : 'https';
-  let url = `${scheme}://${bracketed(listen.host)}:${listen.port}`;
+  let url = `${scheme}://${bracketHost(listen.host)}:${listen.port}`;
   const isWildcard = listen.host === '0.0.0.0' || listen.host === '::';
   // When listening on all addresses, use the host that the client requested.
   const host = (request: FastifyRequest): string => {
@@ -69,7 +69,7 @@ export async function startDiscoveryService(
   };
   try {
     app = createServiceOrThrow({ store, clock, strict, tls, host });
-    takeRawLines(app.server);
+    acceptRawRequestLines(app.server);
     // Create the tokens before listening, because a booting node does not retry if its token is
     // unknown.
     for (const { name, size } of tokens) await issueNamedToken(store, name, size);
@@ -77,10 +77,11 @@ export async function startDiscoveryService(
       .listen({ host: listen.host, port: listen.port })
       .catch((error: unknown) => throwListenError(url, '--addr', error));
     const address: AddressInfo | string | undefined = app.addresses()[0];
-    if (typeof address === 'object') url = `${scheme}://${bracketed(listen.host)}:${address.port}`;
+    if (typeof address === 'object')
+      url = `${scheme}://${bracketHost(listen.host)}:${address.port}`;
     if (options.plain !== undefined) plainServer = await listenWithoutTls(app, options.plain);
     // Check the store only after listening, so that a slow store does not block clients.
-    if (embedded === undefined && tokens.length === 0) await store.check();
+    if (embedded === undefined && tokens.length === 0) await store.checkV2Support();
   } catch (error) {
     await close();
     throw error;
@@ -118,7 +119,7 @@ async function listenWithoutTls(
   { host, port }: { readonly host: string; readonly port: number },
 ): Promise<Server> {
   const server = createServer((request, response) => app.routing(request, response));
-  takeRawLines(server);
+  acceptRawRequestLines(server);
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject);
     server.listen({ host, port }, resolve);
@@ -128,7 +129,7 @@ async function listenWithoutTls(
 
 function plainServerUrl(server: Server): string {
   const { address, port } = server.address() as AddressInfo;
-  return `http://${bracketed(address)}:${port}`;
+  return `http://${bracketHost(address)}:${port}`;
 }
 
 /** Throws `DiscoveryServiceError` with E_DISCOVERY_FLAGS if the certificate and key do not match. */

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import fastify from 'fastify';
 import type { FastifyError, FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import { schemaless } from '@corral/kit';
+import { noSchemaController } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import { DiscoveryServiceError } from './backing.js';
 import type { BackingStore } from './backing.js';
@@ -10,12 +10,12 @@ import { renderTokenPage } from './token-page.js';
 import {
   isMemberId,
   isRegistration,
-  isSegment,
+  isSafePathSegment,
   isToken,
   parseSize,
   registryPath,
 } from './tokens.js';
-import type { Seat } from './tokens.js';
+import type { Registration } from './tokens.js';
 
 export type ServiceOptions = {
   readonly store: BackingStore;
@@ -36,7 +36,7 @@ export function createService(options: ServiceOptions): FastifyInstance {
     counts.set(key, (counts.get(key) ?? 0) + 1);
   };
   const app = fastify({
-    schemaController: schemaless,
+    schemaController: noSchemaController,
     bodyLimit: 1024 * 1024,
     exposeHeadRoutes: false,
     forceCloseConnections: true,
@@ -106,16 +106,16 @@ export async function issueNamedToken(
   size: number,
 ): Promise<void> {
   const path = `${registryPath}/${token}/_config/size`;
-  const put = await store.exchange('PUT', `${path}?prevExist=false`, String(size));
+  const put = await store.request('PUT', `${path}?prevExist=false`, String(size));
   if (put.status === 201) return;
-  if (put.status === 404) await store.check();
+  if (put.status === 404) await store.checkV2Support();
   if (put.status !== 412) {
     throw new DiscoveryServiceError(
       'E_DISCOVERY_STORE',
       `the store at ${store.url} rejected token ${token}: ${put.status} ${put.body.trim()}`,
     );
   }
-  const existingSize = parseNode((await store.exchange('GET', path)).body)?.value;
+  const existingSize = parseNode((await store.request('GET', path)).body)?.value;
   if (existingSize === String(size)) return;
   throw new DiscoveryServiceError(
     'E_DISCOVERY_FLAGS',
@@ -135,7 +135,7 @@ async function createToken(
   if (!size.ok) return { code: 400, text: `${size.message}\n` };
   const token = randomBytes(16).toString('hex');
   const path = `${registryPath}/${token}/_config/size?prevExist=false`;
-  const put = await store.exchange('PUT', path, String(size.size)).catch(() => undefined);
+  const put = await store.request('PUT', path, String(size.size)).catch(() => undefined);
   if (put?.status !== 201) {
     return { code: strict ? 400 : 503, text: 'Unable to generate token\n' };
   }
@@ -156,7 +156,7 @@ async function handleToken(
     await notFound(reply);
     return;
   }
-  if (machine !== undefined && !isSegment(machine)) {
+  if (machine !== undefined && !isSafePathSegment(machine)) {
     await notFound(reply);
     return;
   }
@@ -224,7 +224,7 @@ async function validateWrite(
     if (isMember) return { ok: true, query: '', body: undefined };
     return reject(403, 'only a registration (/TOKEN/MEMBER-ID) can be deleted');
   }
-  const size = await store.exchange('GET', `${registryPath}/${token}/_config/size`);
+  const size = await store.request('GET', `${registryPath}/${token}/_config/size`);
   if (size.status !== 200) {
     return { ok: false, code: size.status === 404 ? 404 : 503, body: size.body };
   }
@@ -247,7 +247,7 @@ async function sendTokenPage(
   token: string,
   reply: FastifyReply,
 ): Promise<void> {
-  const size = await store.exchange('GET', `${registryPath}/${token}/_config/size`);
+  const size = await store.request('GET', `${registryPath}/${token}/_config/size`);
   if (size.status !== 200) {
     const text =
       '<!doctype html><title>Unknown token</title><p>This token does not exist or has ' +
@@ -255,9 +255,9 @@ async function sendTokenPage(
     await reply.code(404).type('text/html; charset=utf-8').send(text);
     return;
   }
-  const listing = await store.exchange('GET', `${registryPath}/${token}`);
+  const listing = await store.request('GET', `${registryPath}/${token}`);
   const nodes = parseNode(listing.body)?.nodes ?? [];
-  const registrations: Seat[] = nodes.map(({ key, value, createdIndex }) => ({
+  const registrations: Registration[] = nodes.map(({ key, value, createdIndex }) => ({
     id: key.slice(key.lastIndexOf('/') + 1),
     value: value ?? '',
     createdIndex: createdIndex ?? 0,
@@ -274,8 +274,8 @@ async function checkHealth(store: BackingStore): Promise<boolean> {
   const token = randomBytes(16).toString('hex');
   const path = `${registryPath}/${token}`;
   try {
-    const put = await store.exchange('PUT', `${path}/_config/size?prevExist=false`, '0');
-    const deletion = await store.exchange('DELETE', `${path}?recursive=true`);
+    const put = await store.request('PUT', `${path}/_config/size?prevExist=false`, '0');
+    const deletion = await store.request('DELETE', `${path}?recursive=true`);
     return put.status === 201 && deletion.status === 200;
   } catch {
     return false;

@@ -1,15 +1,15 @@
 // Renders a token's HTML page: which members have registered, how many are missing, which came too
 // late, and what that means.
-import type { Seat } from './tokens.js';
-import { seatsOf } from './tokens.js';
+import type { Registration } from './tokens.js';
+import { classifyRegistrations } from './tokens.js';
 
 export function renderTokenPage(page: {
   readonly token: string;
   readonly size: number;
-  readonly registrations: readonly Seat[];
+  readonly registrations: readonly Registration[];
 }): string {
-  const { seated: members, late, missing } = seatsOf(page.size, page.registrations);
-  const renderRow = (registration: Seat, position: string): string =>
+  const { members, late, missing } = classifyRegistrations(page.size, page.registrations);
+  const renderRow = (registration: Registration, position: string): string =>
     `<tr><td>${position}</td><td>${escapeHtml(registration.id)}</td><td>${escapeHtml(registration.value)}</td></tr>`;
   const rows = [
     ...members.map((registration, i) => renderRow(registration, String(i + 1))),

@@ -19,7 +19,7 @@ export function isToken(text: string, strict: boolean): boolean {
 }
 
 /** Whether decoded text is a single path segment that cannot lead to a parent directory. */
-export function isSegment(text: string): boolean {
+export function isSafePathSegment(text: string): boolean {
   return text !== '' && text !== '.' && text !== '..' && !text.includes('/');
 }
 
@@ -56,14 +56,22 @@ export function parseSize(text: string | undefined, strict: boolean): SizeResult
   return { ok: true, size };
 }
 
-export type Seat = { readonly id: string; readonly value: string; readonly createdIndex: number };
+export type Registration = {
+  readonly id: string;
+  readonly value: string;
+  readonly createdIndex: number;
+};
 
 /** Splits registrations into the cluster's members and those that came too late, and counts the missing ones. */
-export function seatsOf(
+export function classifyRegistrations(
   size: number,
-  registrations: readonly Seat[],
-): { readonly seated: readonly Seat[]; readonly late: readonly Seat[]; readonly missing: number } {
+  registrations: readonly Registration[],
+): {
+  readonly members: readonly Registration[];
+  readonly late: readonly Registration[];
+  readonly missing: number;
+} {
   const sorted = [...registrations].sort((a, b) => a.createdIndex - b.createdIndex);
   const members = sorted.slice(0, size);
-  return { seated: members, late: sorted.slice(size), missing: Math.max(0, size - members.length) };
+  return { members, late: sorted.slice(size), missing: Math.max(0, size - members.length) };
 }

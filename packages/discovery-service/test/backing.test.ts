@@ -3,7 +3,14 @@ import type { RequestListener } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { freePort, ManualClock } from '@corral/kit/testing';
-import { ask, fakeStore, open, register, service, until } from './support/world.js';
+import {
+  sendRequest,
+  startFakeStore,
+  openRequest,
+  register,
+  startService,
+  waitUntil,
+} from './support/world.js';
 import type { FakeStore } from './support/world.js';
 
 const token = 'a'.repeat(32);
@@ -13,40 +20,40 @@ const token = 'a'.repeat(32);
  * requests to `handle`.
  */
 const startCheckedStore = (handle: RequestListener): Promise<FakeStore> =>
-  fakeStore((request, response) => {
+  startFakeStore((request, response) => {
     if (request.url === '/v2/keys') response.end('{}');
     else handle(request, response);
   });
 
 it('returns 503 with JSON while the store is down, so that etcd retries', async () => {
-  const { url } = await service({ etcd: `http://127.0.0.1:${await freePort()}` });
+  const { url } = await startService({ etcd: `http://127.0.0.1:${await freePort()}` });
   const responses = [
-    await ask(url, `/${token}`),
-    await ask(url, `/${token}?wait=true`),
+    await sendRequest(url, `/${token}`),
+    await sendRequest(url, `/${token}?wait=true`),
     await register(url, token, 'a1', 'n1=http://h:1'),
-    await ask(url, `/${token}`, { headers: { Accept: 'text/html' } }),
+    await sendRequest(url, `/${token}`, { headers: { Accept: 'text/html' } }),
   ];
 
   for (const response of responses) {
     expect(response.status).toBe(503);
     expect(JSON.parse(response.body)).toHaveProperty('message');
   }
-  expect((await ask(url, '/new')).body).toBe('Unable to generate token\n');
-  expect((await ask(url, '/health')).status).toBe(503);
+  expect((await sendRequest(url, '/new')).body).toBe('Unable to generate token\n');
+  expect((await sendRequest(url, '/health')).status).toBe(503);
 });
 
 it('creates the named tokens before it starts listening', async () => {
   const port = await freePort();
   const outcomes: string[] = [];
-  const store = await fakeStore((_request, response) => {
-    void ask(`http://127.0.0.1:${port}`, '/health').then(
+  const store = await startFakeStore((_request, response) => {
+    void sendRequest(`http://127.0.0.1:${port}`, '/health').then(
       ({ status }) => outcomes.push(`status ${status}`),
       () => outcomes.push('not listening'),
     );
-    void until(() => outcomes.length > 0).then(() => response.writeHead(500).end());
+    void waitUntil(() => outcomes.length > 0).then(() => response.writeHead(500).end());
   });
 
-  const starting = service({
+  const starting = startService({
     etcd: store.url,
     listen: { host: '127.0.0.1', port },
     tokens: [{ name: 'mine', size: 3 }],
@@ -59,8 +66,8 @@ it('creates the named tokens before it starts listening', async () => {
 it('accepts requests while its startup check of the store is pending', async () => {
   const port = await freePort();
   const outcomes: string[] = [];
-  const store = await fakeStore((_request, response) => {
-    void ask(`http://127.0.0.1:${port}`, '/metrics')
+  const store = await startFakeStore((_request, response) => {
+    void sendRequest(`http://127.0.0.1:${port}`, '/metrics')
       .then(
         ({ status }) => outcomes.push(`status ${status}`),
         () => outcomes.push('not listening'),
@@ -68,7 +75,7 @@ it('accepts requests while its startup check of the store is pending', async () 
       .then(() => response.end('{}'));
   });
 
-  await service({ etcd: store.url, listen: { host: '127.0.0.1', port } });
+  await startService({ etcd: store.url, listen: { host: '127.0.0.1', port } });
 
   expect(outcomes).toEqual(['status 200']);
 });
@@ -76,27 +83,27 @@ it('accepts requests while its startup check of the store is pending', async () 
 it("times out on a hanging store before etcd's 5 s limit", async () => {
   const timeout = new AbortController();
   const store = await startCheckedStore(() => timeout.abort());
-  const { url } = await service({ etcd: store.url });
+  const { url } = await startService({ etcd: store.url });
   const timeoutSpy = vi.spyOn(AbortSignal, 'timeout').mockReturnValue(timeout.signal);
   onTestFinished(() => timeoutSpy.mockRestore());
 
-  const response = await ask(url, `/${token}/_config/size`);
+  const response = await sendRequest(url, `/${token}/_config/size`);
 
   expect(response.status).toBe(503);
   expect(timeoutSpy).toHaveBeenCalledOnce();
   expect(timeoutSpy.mock.calls[0]?.[0]).toBeLessThan(5_000);
-  await until(() => store.sockets.size === 0);
+  await waitUntil(() => store.sockets.size === 0);
 });
 
 it('aborts the response when the store aborts it', async () => {
-  const store = await fakeStore((_request, response) => {
+  const store = await startFakeStore((_request, response) => {
     response.writeHead(200, { 'Content-Length': '100' });
     response.write('{');
     setImmediate(() => response.socket?.destroy());
   });
-  const { url } = await service({ etcd: store.url });
+  const { url } = await startService({ etcd: store.url });
 
-  await expect(ask(url, `/${token}`)).rejects.toThrow('aborted');
+  await expect(sendRequest(url, `/${token}`)).rejects.toThrow('aborted');
 });
 
 it.each(['before', 'after'])(
@@ -107,24 +114,24 @@ it.each(['before', 'after'])(
       hasRequest = true;
       if (when === 'after') response.flushHeaders();
     });
-    const { url } = await service({ etcd: store.url });
+    const { url } = await startService({ etcd: store.url });
     const controller = new AbortController();
     const longPoll = fetch(`${url}/${token}?wait=true`, { signal: controller.signal });
-    await until(() => hasRequest);
+    await waitUntil(() => hasRequest);
     if (when === 'after') await longPoll;
 
     controller.abort();
 
     if (when === 'before') await expect(longPoll).rejects.toThrow();
-    await until(() => store.sockets.size === 0);
+    await waitUntil(() => store.sockets.size === 0);
   },
 );
 
 it('ends an idle long poll with an empty body after five minutes, so that etcd polls again', async () => {
   const clock = new ManualClock();
   const store = await startCheckedStore((_request, response) => response.flushHeaders());
-  const { url } = await service({ etcd: store.url, clock });
-  const response = await open(url, `/${token}?wait=true`);
+  const { url } = await startService({ etcd: store.url, clock });
+  const response = await openRequest(url, `/${token}?wait=true`);
 
   await clock.advance(300_000);
 
@@ -135,12 +142,12 @@ it.each([
   ['during its startup check', []],
   ['while creating a named token', [{ name: 'mine', size: 3 }]],
 ])('fails %s if the store lacks the v2 API, and says why', async (_when, tokens) => {
-  const store = await fakeStore(({ url }, response) => {
+  const store = await startFakeStore(({ url }, response) => {
     if (url === '/version') response.end('{"etcdserver":"3.4.23"}');
     else response.writeHead(404).end('404 page not found\n');
   });
 
-  await expect(service({ etcd: store.url, tokens })).rejects.toMatchObject({
+  await expect(startService({ etcd: store.url, tokens })).rejects.toMatchObject({
     code: 'E_DISCOVERY_STORE',
     message:
       `cannot save tokens in the store at ${store.url}: etcd 3.4.23 does not serve the v2 ` +
@@ -149,10 +156,10 @@ it.each([
 });
 
 it('fails to start if its port is in use', async () => {
-  const firstService = await service();
+  const firstService = await startService();
   const { port } = new URL(firstService.url);
 
-  const secondService = service({ listen: { host: '127.0.0.1', port: Number(port) } });
+  const secondService = startService({ listen: { host: '127.0.0.1', port: Number(port) } });
 
   await expect(secondService).rejects.toMatchObject({ code: 'E_DISCOVERY_LISTEN' });
 });

@@ -8,9 +8,9 @@ import { request } from 'node:https';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { poll, systemClock } from '@corral/kit';
-import { freePorts, makeAuthority, opensslFound } from '@corral/kit/testing';
+import { freePorts, createTestAuthority, hasOpenssl } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { ask, newToken, register, service, tempDir } from './support/world.js';
+import { sendRequest, createToken, register, startService, makeTestDir } from './support/world.js';
 
 const etcd = '/usr/bin/etcd';
 const hasEtcd = existsSync(etcd);
@@ -38,7 +38,7 @@ async function startEtcd(dir: string, name: string, args: readonly string[]): Pr
 const waitUntilHealthy = (url: string): Promise<true> =>
   poll(
     () =>
-      ask(url, '/health').then(
+      sendRequest(url, '/health').then(
         (response) => (response.body.includes('true') ? true : undefined),
         () => undefined,
       ),
@@ -47,8 +47,8 @@ const waitUntilHealthy = (url: string): Promise<true> =>
 
 describe.runIf(hasEtcd)('with real etcd processes', () => {
   it('bootstraps three members through a token, and makes a fourth a proxy', async () => {
-    const dir = tempDir();
-    const { url } = await service({ tokens: [{ name: 'trio', size: 3 }] });
+    const dir = makeTestDir();
+    const { url } = await startService({ tokens: [{ name: 'trio', size: 3 }] });
     const args = ['--discovery', `${url}/trio`];
     const memberUrls: string[] = [];
     for (const name of ['infra0', 'infra1', 'infra2'])
@@ -57,8 +57,8 @@ describe.runIf(hasEtcd)('with real etcd processes', () => {
     const proxyUrl = await startEtcd(dir, 'infra3', args);
     await waitUntilHealthy(proxyUrl);
 
-    const members = await ask(memberUrls[0] ?? '', '/v2/members');
-    const proxyEndpoints = await ask(proxyUrl, '/v2/config/local/proxy');
+    const members = await sendRequest(memberUrls[0] ?? '', '/v2/members');
+    const proxyEndpoints = await sendRequest(proxyUrl, '/v2/config/local/proxy');
 
     const { members: list } = JSON.parse(members.body) as { members: { name: string }[] };
     expect(list.map((member) => member.name).sort()).toEqual(['infra0', 'infra1', 'infra2']);
@@ -68,29 +68,29 @@ describe.runIf(hasEtcd)('with real etcd processes', () => {
   });
 
   it('stores its tokens in a real etcd', async () => {
-    const store = await startEtcd(tempDir(), 'store', []);
+    const store = await startEtcd(makeTestDir(), 'store', []);
     await waitUntilHealthy(store);
-    const { url } = await service({ etcd: store });
-    const token = await newToken(url);
+    const { url } = await startService({ etcd: store });
+    const token = await createToken(url);
 
     const registration = await register(url, token, 'a1', 'n1=http://h:1');
-    const stored = await ask(store, `/v2/keys/_etcd/registry/${token}/a1`);
-    const traversal = await ask(url, `/${token}/..%2f..`);
+    const stored = await sendRequest(store, `/v2/keys/_etcd/registry/${token}/a1`);
+    const traversal = await sendRequest(url, `/${token}/..%2f..`);
 
     expect(registration.status).toBe(201);
     expect(JSON.parse(stored.body)).toMatchObject({ node: { value: 'n1=http://h:1' } });
-    expect([traversal.status, (await ask(url, '/health')).body]).toEqual([404, 'OK']);
+    expect([traversal.status, (await sendRequest(url, '/health')).body]).toEqual([404, 'OK']);
   });
 });
 
-describe.runIf(opensslFound)('over TLS', () => {
+describe.runIf(hasOpenssl)('over TLS', () => {
   it('serves with a certificate, and rejects one that does not match its key', async () => {
-    const ca = makeAuthority(tempDir());
+    const ca = createTestAuthority(makeTestDir());
     const [firstPair, secondPair] = ['one', 'two'].map((name) => {
       const { cert, key } = ca.issue(name);
       return { cert: readFileSync(cert, 'utf8'), key: readFileSync(key, 'utf8') };
     });
-    const { url, plainUrl } = await service({
+    const { url, plainUrl } = await startService({
       tls: firstPair!,
       plain: { host: '127.0.0.1', port: 0 },
     });
@@ -98,12 +98,12 @@ describe.runIf(opensslFound)('over TLS', () => {
     const clientRequest = request(`${url}/new`, { ca: readFileSync(ca.cert), agent: false }).end();
     const [response] = (await once(clientRequest, 'response')) as [IncomingMessage];
     const token = await text(response);
-    const mismatched = service({ tls: { cert: firstPair!.cert, key: secondPair!.key } });
+    const mismatched = startService({ tls: { cert: firstPair!.cert, key: secondPair!.key } });
 
     expect(token.startsWith(`${url}/`)).toBe(true);
     expect(url.startsWith('https://')).toBe(true);
     expect(plainUrl).toMatch(/^http:/);
-    expect((await ask(plainUrl ?? '', new URL(token).pathname)).status).toBe(200);
+    expect((await sendRequest(plainUrl ?? '', new URL(token).pathname)).status).toBe(200);
     await expect(mismatched).rejects.toMatchObject({ code: 'E_DISCOVERY_FLAGS' });
   });
 });

@@ -3,13 +3,20 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { freePort } from '@corral/kit/testing';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { ask, newToken, open, register, service, tempDir } from './support/world.js';
+import {
+  sendRequest,
+  createToken,
+  openRequest,
+  register,
+  startService,
+  makeTestDir,
+} from './support/world.js';
 
 /** Tests that need only their own token share this service. */
 let url: string;
 beforeAll(async () => {
   const cleanups: (() => void | Promise<void>)[] = [];
-  ({ url } = await service({}, (cleanup) => cleanups.unshift(cleanup)));
+  ({ url } = await startService({}, (cleanup) => cleanups.unshift(cleanup)));
   return async () => {
     for (const cleanup of cleanups) await cleanup();
   };
@@ -19,12 +26,12 @@ const registrationValue = (n: number): string => `n${n}=http://10.0.0.${n}:2380`
 
 describe('request paths', () => {
   it('accepts non-ASCII bytes, as terminals send them, on both listeners', async () => {
-    const { url, plainUrl = '' } = await service({ plain: { host: '127.0.0.1', port: 0 } });
-    const token = await newToken(url);
+    const { url, plainUrl = '' } = await startService({ plain: { host: '127.0.0.1', port: 0 } });
+    const token = await createToken(url);
     const raw = Buffer.from(`/${token}/日`).toString('latin1');
 
     for (const address of [url, plainUrl]) {
-      const { status, body: text } = await ask(address, raw);
+      const { status, body: text } = await sendRequest(address, raw);
 
       expect(status).toBe(404);
       expect(text).toMatch(/"errorCode":100,.*"cause":"[^"]*\/日"/);
@@ -34,9 +41,9 @@ describe('request paths', () => {
 
 describe('/new', () => {
   it.each(['GET', 'PUT', 'POST', 'DELETE'])('issues a token for a %s request', async (method) => {
-    const { status, body: text } = await ask(url, '/new?size=5', { method });
+    const { status, body: text } = await sendRequest(url, '/new?size=5', { method });
     const token = text.slice(url.length + 1);
-    const size = await ask(url, `/${token}/_config/size`);
+    const size = await sendRequest(url, `/${token}/_config/size`);
 
     expect([status, text.startsWith(`${url}/`)]).toEqual([200, true]);
     expect(token).toMatch(/^[0-9a-f]{32}$/);
@@ -50,8 +57,8 @@ describe('/new', () => {
     ['/new?size=%2B5', '', '5'],
     ['/new?size=3', 'size=7', '7'],
   ])('gives %s with the form %j the size %s', async (path, body, size) => {
-    const { body: text } = await ask(url, path, { method: 'POST', body });
-    const stored = await ask(url, `${text.slice(url.length)}/_config/size`);
+    const { body: text } = await sendRequest(url, path, { method: 'POST', body });
+    const stored = await sendRequest(url, `${text.slice(url.length)}/_config/size`);
 
     expect(JSON.parse(stored.body)).toMatchObject({ node: { value: size } });
   });
@@ -59,7 +66,7 @@ describe('/new', () => {
   it("rejects invalid sizes, with Go's wording for syntax errors, and warns about even sizes", async () => {
     const responses = [];
     for (const size of ['abc', '3.5', '99999999999999999999', '0', '-1', '101']) {
-      const { status, body: text } = await ask(url, `/new?size=${size}`);
+      const { status, body: text } = await sendRequest(url, `/new?size=${size}`);
       responses.push(`${status} ${text}`);
     }
 
@@ -71,18 +78,20 @@ describe('/new', () => {
       '400 size must be between 1 and 100, not -1\n',
       '400 size must be between 1 and 100, not 101\n',
     ]);
-    expect((await ask(url, '/new?size=4')).headers['warning']).toContain('no more failures than 3');
-    expect((await ask(url, '/new?size=5')).headers['warning']).toBeUndefined();
+    expect((await sendRequest(url, '/new?size=4')).headers['warning']).toContain(
+      'no more failures than 3',
+    );
+    expect((await sendRequest(url, '/new?size=5')).headers['warning']).toBeUndefined();
   });
 
   it('builds the URL from --host, or from the Host header when listening on all addresses', async () => {
     const port = await freePort();
-    const withHostFlag = await service({ host: 'https://discovery.test/' });
-    const onAllAddresses = await service({ listen: { host: '0.0.0.0', port } });
+    const withHostFlag = await startService({ host: 'https://discovery.test/' });
+    const onAllAddresses = await startService({ listen: { host: '0.0.0.0', port } });
     const headers = { Host: 'disc.example:80' };
 
-    const first = await ask(withHostFlag.url, '/new', { headers });
-    const second = await ask(`http://127.0.0.1:${port}`, '/new', { headers });
+    const first = await sendRequest(withHostFlag.url, '/new', { headers });
+    const second = await sendRequest(`http://127.0.0.1:${port}`, '/new', { headers });
 
     expect(first.body).toMatch(/^https:\/\/discovery\.test\/[0-9a-f]{32}$/);
     expect([second.status, onAllAddresses.url]).toEqual([200, `http://0.0.0.0:${port}`]);
@@ -92,11 +101,11 @@ describe('/new', () => {
 
 describe('token routes', () => {
   it('accepts each registration once, and lists registrations without _config', async () => {
-    const token = await newToken(url);
+    const token = await createToken(url);
 
     const first = await register(url, token, 'a1', registrationValue(1));
     const duplicate = await register(url, token, 'a1', registrationValue(2));
-    const listing = await ask(url, `/${token}?recursive=true`);
+    const listing = await sendRequest(url, `/${token}?recursive=true`);
 
     expect([first.status, duplicate.status]).toEqual([201, 412]);
     expect(JSON.parse(duplicate.body)).toMatchObject({ errorCode: 105 });
@@ -112,35 +121,35 @@ describe('token routes', () => {
   it.each(['', '?prevExist=true', '?prevValue=x'])(
     'never overwrites a registration, even with the query %j',
     async (query) => {
-      const token = await newToken(url);
+      const token = await createToken(url);
       await register(url, token, 'a1', registrationValue(1));
 
       const body = `value=${encodeURIComponent(registrationValue(9))}&prevExist=true`;
-      await ask(url, `/${token}/a1${query}`, { method: 'PUT', body });
-      const stored = await ask(url, `/${token}/a1`);
+      await sendRequest(url, `/${token}/a1${query}`, { method: 'PUT', body });
+      const stored = await sendRequest(url, `/${token}/a1`);
 
       expect(JSON.parse(stored.body)).toMatchObject({ node: { value: registrationValue(1) } });
     },
   );
 
   it('lets a member delete its registration', async () => {
-    const token = await newToken(url);
+    const token = await createToken(url);
     await register(url, token, 'a1', registrationValue(1));
 
-    const deletion = await ask(url, `/${token}/a1`, { method: 'DELETE' });
+    const deletion = await sendRequest(url, `/${token}/a1`, { method: 'DELETE' });
 
-    expect([deletion.status, (await ask(url, `/${token}/a1`)).status]).toEqual([200, 404]);
+    expect([deletion.status, (await sendRequest(url, `/${token}/a1`)).status]).toEqual([200, 404]);
   });
 
   it('sends a long poll its head immediately and then the event, and replays past events', async () => {
-    const token = await newToken(url);
-    const index = Number((await ask(url, `/${token}`)).headers['x-etcd-index']);
+    const token = await createToken(url);
+    const index = Number((await sendRequest(url, `/${token}`)).headers['x-etcd-index']);
     const path = `/${token}?wait=true&recursive=true&waitIndex=${index + 1}`;
 
-    const response = await open(url, path);
+    const response = await openRequest(url, path);
     await register(url, token, 'b2', registrationValue(2));
     const live = await text(response);
-    const replayed = await ask(url, path);
+    const replayed = await sendRequest(url, path);
 
     expect(JSON.parse(live)).toMatchObject({
       action: 'create',
@@ -156,7 +165,7 @@ describe('token routes', () => {
     ['a1', 'no pair'],
     ['a1', 'n1=http://10.0.0.1'],
   ])('rejects PUT %s with the value %j', async (id, value) => {
-    const token = await newToken(url);
+    const token = await createToken(url);
 
     const response = await register(url, token, id, value);
 
@@ -167,11 +176,13 @@ describe('token routes', () => {
   });
 
   it("rejects deletion of the token's size", async () => {
-    const token = await newToken(url);
+    const token = await createToken(url);
 
-    const response = await ask(url, `/${token}/_config?recursive=true`, { method: 'DELETE' });
+    const response = await sendRequest(url, `/${token}/_config?recursive=true`, {
+      method: 'DELETE',
+    });
 
-    expect([response.status, (await ask(url, `/${token}/_config/size`)).status]).toEqual([
+    expect([response.status, (await sendRequest(url, `/${token}/_config/size`)).status]).toEqual([
       403, 200,
     ]);
   });
@@ -179,27 +190,27 @@ describe('token routes', () => {
   it.each(['/..', '/.', '/..%2f..', '/%2e%2e', '/..%2fother', '/a%2fb', '/%2e%2e%2f%2e%2e%2f'])(
     'does not let the path %s escape the token',
     async (suffix) => {
-      const { url } = await service({ tokens: [{ name: 'secret', size: 3 }] });
-      const token = await newToken(url);
+      const { url } = await startService({ tokens: [{ name: 'secret', size: 3 }] });
+      const token = await createToken(url);
 
-      const read = await ask(url, `/${token}${suffix}?recursive=true`);
-      const remove = await ask(url, `/${token}${suffix}?recursive=true&dir=true`, {
+      const read = await sendRequest(url, `/${token}${suffix}?recursive=true`);
+      const remove = await sendRequest(url, `/${token}${suffix}?recursive=true&dir=true`, {
         method: 'DELETE',
       });
 
       expect([read.status, remove.status]).toEqual([404, 404]);
       expect(read.body).not.toContain('secret');
-      expect((await ask(url, '/secret/_config/size')).status).toBe(200);
+      expect((await sendRequest(url, '/secret/_config/size')).status).toBe(200);
     },
   );
 
   it('returns 404 with JSON for reads and registrations of an unknown token', async () => {
     const token = 'f'.repeat(32);
     const responses = [
-      await ask(url, `/${token}`),
-      await ask(url, `/${token}/_config/size`),
+      await sendRequest(url, `/${token}`),
+      await sendRequest(url, `/${token}/_config/size`),
       await register(url, token, 'a1', registrationValue(1)),
-      await ask(url, '/my-cluster'),
+      await sendRequest(url, '/my-cluster'),
     ];
 
     for (const response of responses) {
@@ -209,10 +220,10 @@ describe('token routes', () => {
   });
 
   it('creates a named token idempotently, and rejects a different size', async () => {
-    const running = await service({ tokens: [{ name: 'my_cluster-1', size: 3 }] });
+    const running = await startService({ tokens: [{ name: 'my_cluster-1', size: 3 }] });
 
     await running.issue('my_cluster-1', 3);
-    const size = await ask(running.url, '/my_cluster-1/_config/size');
+    const size = await sendRequest(running.url, '/my_cluster-1/_config/size');
     const conflicting = running.issue('my_cluster-1', 5);
 
     expect(JSON.parse(size.body)).toMatchObject({ node: { value: '3' } });
@@ -220,30 +231,30 @@ describe('token routes', () => {
   });
 
   it('renders an HTML page with the missing and late members, and escapes their names', async () => {
-    const token = await newToken(url, 1);
+    const token = await createToken(url, 1);
     const headers = { Accept: 'text/html,*/*' };
-    const emptyPage = await ask(url, `/${token}`, { headers });
+    const emptyPage = await sendRequest(url, `/${token}`, { headers });
     await register(url, token, 'a1', '<b>=http://h:1');
     await register(url, token, 'b2', registrationValue(2));
 
-    const page = await ask(url, `/${token}`, { headers });
+    const page = await sendRequest(url, `/${token}`, { headers });
 
     expect(emptyPage.body).toContain('Waiting for 1 more');
     expect(page.body).toContain('&lt;b&gt;=http://h:1');
     expect(page.body).toContain('<td>late</td><td>b2</td>');
-    expect((await ask(url, '/nobody', { headers })).status).toBe(404);
+    expect((await sendRequest(url, '/nobody', { headers })).status).toBe(404);
   });
 
   it('keeps tokens and registrations across a restart', async () => {
-    const dataDir = join(tempDir(), 'data');
-    const first = await service({ dataDir });
-    const token = await newToken(first.url);
+    const dataDir = join(makeTestDir(), 'data');
+    const first = await startService({ dataDir });
+    const token = await createToken(first.url);
     await register(first.url, token, 'a1', registrationValue(1));
     await first.close();
 
-    const second = await service({ dataDir });
+    const second = await startService({ dataDir });
 
-    expect(JSON.parse((await ask(second.url, `/${token}/a1`)).body)).toMatchObject({
+    expect(JSON.parse((await sendRequest(second.url, `/${token}/a1`)).body)).toMatchObject({
       node: { value: registrationValue(1) },
     });
     expect((await register(second.url, token, 'a1', registrationValue(1))).status).toBe(412);
@@ -264,16 +275,16 @@ describe('other paths', () => {
     ['POST', '/sometoken/a1', 405, ''],
     ['GET', '/health', 200, 'OK'],
   ])('responds to %s %s with %d', async (method, path, status, text) => {
-    const response = await ask(url, path, { method });
+    const response = await sendRequest(url, path, { method });
 
     expect([response.status, response.body]).toEqual([status, text]);
   });
 
   it('counts requests in /metrics', async () => {
-    const { url } = await service();
-    await newToken(url);
+    const { url } = await startService();
+    await createToken(url);
 
-    const { body: text } = await ask(url, '/metrics');
+    const { body: text } = await sendRequest(url, '/metrics');
 
     expect(text).toContain('endpoint_new_requests_total{code="200",method="get"} 1\n');
   });
@@ -281,13 +292,13 @@ describe('other paths', () => {
 
 describe('--strict-compat', () => {
   it('accepts only 32-digit hex tokens, allows any size and key, and serves no HTML page', async () => {
-    const { url } = await service({ strict: true });
-    const token = await newToken(url, -1);
-    const put = await ask(url, `/${token}/_state`, { method: 'PUT', body: 'value=x' });
-    const page = await ask(url, `/${token}`, { headers: { Accept: 'text/html' } });
+    const { url } = await startService({ strict: true });
+    const token = await createToken(url, -1);
+    const put = await sendRequest(url, `/${token}/_state`, { method: 'PUT', body: 'value=x' });
+    const page = await sendRequest(url, `/${token}`, { headers: { Accept: 'text/html' } });
 
     expect([put.status, page.headers['content-type']]).toEqual([201, 'application/json']);
-    expect((await ask(url, '/my-cluster')).body).toBe('404 page not found\n');
-    expect((await ask(url, `/${token}/..%2f..`)).status).toBe(404);
+    expect((await sendRequest(url, '/my-cluster')).body).toBe('404 page not found\n');
+    expect((await sendRequest(url, `/${token}/..%2f..`)).status).toBe(404);
   });
 });

@@ -1,6 +1,6 @@
 // Parses the JSON responses of the v2 API into typed values.
 import { ClientError } from './errors.js';
-import type { HttpAnswer } from './request.js';
+import type { HttpResponse } from './request.js';
 
 export type EtcdNode = {
   readonly key: string;
@@ -31,7 +31,7 @@ type Json = Readonly<Record<string, unknown>>;
 
 /** Parses a key response or watch event. Throws a `ClientError` with `code` if the body is neither. */
 export function parseKeyResponse(
-  response: HttpAnswer & { readonly endpoint: string },
+  response: HttpResponse & { readonly endpoint: string },
   code: 'E_BAD_ANSWER' | 'E_UNKNOWN_OUTCOME' = 'E_BAD_ANSWER',
 ): KeyResponse {
   const json = parseJson(response.body);
@@ -58,7 +58,7 @@ export function parseKeyResponse(
 
 /** Parses a v2 error body. Returns undefined if the body is not a v2 error. */
 export function parseError(
-  response: HttpAnswer,
+  response: HttpResponse,
 ): { errorCode: number; message: string; cause: string; index: number } | undefined {
   const json = parseJson(response.body);
   if (json === undefined || typeof json['errorCode'] !== 'number') return undefined;

@@ -2,14 +2,14 @@
 // etcd does not serve the v2 API by default.
 import { failures } from '@corral/etcd3';
 import { parseError, parseJson } from './answers.js';
-import type { Exchange, HttpAnswer } from './request.js';
+import type { Exchange, HttpResponse } from './request.js';
 
 export type ApiRules = {
   /**
    * For an endpoint that responded "unknown path", explains why it lacks this API and how to fix
    * that. Resolves to undefined if the server is not an etcd that lacks the API.
    */
-  readonly whyUnfit: (
+  readonly explainMissingApi: (
     connections: Pick<Exchange, 'exchange'>,
     endpoint: string,
     signal?: AbortSignal,
@@ -18,9 +18,9 @@ export type ApiRules = {
    * Whether the response proves that the server did not accept a write, which can then be retried
    * on another endpoint.
    */
-  readonly isUntaken: (response: HttpAnswer) => boolean;
+  readonly isSafeToRetry: (response: HttpResponse) => boolean;
   /** Whether the response says that this member never serves the call, although other members do. */
-  readonly isUnserved: (response: HttpAnswer) => boolean;
+  readonly isUnsupportedByMember: (response: HttpResponse) => boolean;
 };
 
 const versionTimeoutMs = 2_000;
@@ -29,7 +29,7 @@ const versionTimeoutMs = 2_000;
  * Whether the response is the server's 404 for an unknown path. The 404 for a missing key or lease
  * has a different message.
  */
-export function isUnknownPath({ status, body }: Pick<HttpAnswer, 'status' | 'body'>): boolean {
+export function isUnknownPath({ status, body }: Pick<HttpResponse, 'status' | 'body'>): boolean {
   if (status !== 404) return false;
   // Since etcd 3.5, the v3 API wraps the message in JSON.
   const message = parseJson(body)?.['message'];
@@ -38,26 +38,26 @@ export function isUnknownPath({ status, body }: Pick<HttpAnswer, 'status' | 'bod
 }
 
 export const v2Rules: ApiRules = {
-  whyUnfit: whyWithoutV2,
-  isUntaken: isSafeToRetryV2,
-  isUnserved: () => false,
+  explainMissingApi: explainMissingV2,
+  isSafeToRetry: isSafeToRetryV2,
+  isUnsupportedByMember: () => false,
 };
 
 /**
  * Explains why the etcd at `endpoint` does not serve the v2 API, and how to fix that. Resolves to
  * undefined if the server is not etcd 3 or later.
  */
-export async function whyWithoutV2(
+export async function explainMissingV2(
   connections: Pick<Exchange, 'exchange'>,
   endpoint: string,
   signal?: AbortSignal,
 ): Promise<string | undefined> {
   const version = await fetchVersion(connections, endpoint, signal);
-  return version === undefined ? undefined : withoutV2(version);
+  return version === undefined ? undefined : describeMissingV2(version);
 }
 
 /** Returns undefined for etcd versions that always serve the v2 API. */
-export function withoutV2(version: string): string | undefined {
+export function describeMissingV2(version: string): string | undefined {
   const [major = 0, minor = 0] = version.split('.').map(Number);
   if (major < 3) return undefined;
   const remedy =
@@ -73,7 +73,7 @@ export function withoutV2(version: string): string | undefined {
  * and for a proxy without members. A bare 503 proves nothing, because a gateway also returns it
  * when the connection broke after the write was forwarded.
  */
-function isSafeToRetryV2(response: HttpAnswer): boolean {
+function isSafeToRetryV2(response: HttpResponse): boolean {
   if (response.status !== 500 && response.status !== 503) return false;
   const error = parseError(response);
   if (error?.errorCode !== 300) return isProxyWithoutEndpoints(response);
@@ -82,7 +82,7 @@ function isSafeToRetryV2(response: HttpAnswer): boolean {
 }
 
 export const v3Rules: ApiRules = {
-  async whyUnfit(connections, endpoint, signal) {
+  async explainMissingApi(connections, endpoint, signal) {
     const version = await fetchVersion(connections, endpoint, signal);
     return version === undefined || !version.startsWith('2.')
       ? undefined
@@ -90,9 +90,9 @@ export const v3Rules: ApiRules = {
           'Corral started, run: corral stop && corral up --enable-v3  (this keeps its data; ' +
           'in the test library, set enableV3)';
   },
-  isUntaken: isSafeToRetryV3,
+  isSafeToRetry: isSafeToRetryV3,
   // The status is 400 since etcd 3.6, and 503 in older versions.
-  isUnserved: ({ status, body }) =>
+  isUnsupportedByMember: ({ status, body }) =>
     status >= 400 && parseJson(body)?.['message'] === failures.notForLearners.message,
 };
 
@@ -100,7 +100,7 @@ export const v3Rules: ApiRules = {
  * Whether the response comes from a member that cannot accept the write yet (400 since etcd 3.6,
  * 503 before), a member without a leader, or a proxy without members.
  */
-function isSafeToRetryV3(response: HttpAnswer): boolean {
+function isSafeToRetryV3(response: HttpResponse): boolean {
   if (response.status !== 503 && response.status !== 400) return false;
   const message = parseJson(response.body)?.['message'];
   const isRejectedUpFront = /^etcdserver: (not capable|no leader)/.test(String(message));
@@ -120,7 +120,7 @@ async function fetchVersion(
 }
 
 /** Whether the response is the error of a proxy that knows no members. */
-function isProxyWithoutEndpoints({ body }: HttpAnswer): boolean {
+function isProxyWithoutEndpoints({ body }: HttpResponse): boolean {
   const message = parseJson(body)?.['message'];
   return typeof message === 'string' && /^(http)?proxy: zero endpoints/.test(message);
 }

@@ -1,7 +1,7 @@
 // Client for the v2 auth API, which manages users and roles and turns authentication on and off
 // (etcd 2.3 documentation, auth_api.md).
-import { percentEncoded } from '@corral/kit';
-import { askJson } from './client.js';
+import { percentEncodeRawText } from '@corral/kit';
+import { requestJson } from './client.js';
 import type { CallOptions, EtcdSender } from './client.js';
 
 /** Key patterns. A pattern that ends with "*" matches a prefix, and any other matches one key exactly. */
@@ -108,8 +108,8 @@ export class AuthApi {
     options: CallOptions,
     body?: Readonly<Record<string, unknown>>,
   ): Promise<Readonly<Record<string, unknown>>> {
-    const errorOptions = { code: 'E_AUTH_REFUSED', look: 'look' } as const;
-    return askJson(
+    const errorOptions = { code: 'E_AUTH_REFUSED', checkHint: 'look' } as const;
+    return requestJson(
       this.#sender,
       { method, path: `/v2/auth/${subpath}`, body },
       options,
@@ -121,11 +121,11 @@ export class AuthApi {
 const noPermissions = { kv: { read: null, write: null } };
 
 function userPath(name: string): string {
-  return `users/${percentEncoded(name)}`;
+  return `users/${percentEncodeRawText(name)}`;
 }
 
 function rolePath(name: string): string {
-  return `roles/${percentEncoded(name)}`;
+  return `roles/${percentEncodeRawText(name)}`;
 }
 
 /** The server sends a user's roles either as objects with their permissions or as names. */

@@ -11,7 +11,7 @@ import { Connections } from './request.js';
 import type {
   ConnectionOptions,
   Exchange,
-  HttpAnswer,
+  HttpResponse,
   HttpFailure,
   HttpRequest,
 } from './request.js';
@@ -64,7 +64,7 @@ export type Attempt = {
 type EndpointFailure = {
   readonly cause: unknown;
   readonly kind: HttpFailure['kind'] | 'refused' | 'unserved';
-  readonly answer?: Answered;
+  readonly response?: EndpointResponse;
   readonly lacksApi?: boolean;
 };
 
@@ -72,7 +72,7 @@ type EndpointFailure = {
 const [pauseFirstMs, pauseMaxMs] = [20, 500];
 
 /** A response and the endpoint that sent it. */
-export type Answered = HttpAnswer & { readonly endpoint: string };
+export type EndpointResponse = HttpResponse & { readonly endpoint: string };
 
 /**
  * Sends each request to the first endpoint that accepts it. The keys, watch and members modules
@@ -110,17 +110,13 @@ export class EtcdSender {
   async send(
     request: Omit<HttpRequest, 'timeoutMs'>,
     options: { readonly idempotent: boolean; readonly timeoutMs?: number | undefined },
-  ): Promise<Answered> {
+  ): Promise<EndpointResponse> {
     const deadline = this.clock.now() + (options.timeoutMs ?? this.timeoutMs);
     const failures = new Map<string, EndpointFailure>();
     const retryBackoff = backoff({ firstMs: pauseFirstMs, maxMs: pauseMaxMs });
     for (let round = 1; ; round += 1) {
       const roundStartedAt = this.clock.now();
-      const response = await this.#tryEachEndpoint(request, {
-        ...options,
-        deadline,
-        failed: failures,
-      });
+      const response = await this.#tryEachEndpoint(request, { ...options, deadline, failures });
       if (response !== undefined) return response;
       const pauseMs = retryBackoff.next();
       const remainingMs = deadline - this.clock.now() - pauseMs;
@@ -134,11 +130,10 @@ export class EtcdSender {
       await this.clock.sleep(pauseMs, { signal: request.signal }).catch(() => undefined);
       request.signal?.throwIfAborted();
     }
-    const lastRejection = [...failures.values()].findLast(
-      ({ answer: response }) => response !== undefined,
-    );
+    const lastRejection = [...failures.values()].findLast(({ response }) => response !== undefined);
     const shouldReturnRejection = options.idempotent || lastRejection?.kind === 'unserved';
-    if (lastRejection?.answer !== undefined && shouldReturnRejection) return lastRejection.answer;
+    if (lastRejection?.response !== undefined && shouldReturnRejection)
+      return lastRejection.response;
     const attempts: Attempt[] = [...failures].map(([endpoint, { cause, lacksApi }]) => ({
       endpoint,
       cause,
@@ -159,10 +154,10 @@ export class EtcdSender {
     options: {
       readonly idempotent: boolean;
       readonly deadline: number;
-      readonly failed: Map<string, EndpointFailure>;
+      readonly failures: Map<string, EndpointFailure>;
     },
-  ): Promise<Answered | undefined> {
-    const { idempotent, deadline, failed: failures } = options;
+  ): Promise<EndpointResponse | undefined> {
+    const { idempotent, deadline, failures } = options;
     const urls = [...this.endpoints.list()];
     // Reserve no share of the timeout for an endpoint that was unreachable on its last attempt.
     const needsTime = (url: string): boolean =>
@@ -177,26 +172,24 @@ export class EtcdSender {
       if (result.ok) {
         const response = { ...result.answer, endpoint };
         const missingApiReason = isUnknownPath(response)
-          ? await this.#rules.whyUnfit(this.connections, endpoint, request.signal)
+          ? await this.#rules.explainMissingApi(this.connections, endpoint, request.signal)
           : undefined;
         if (missingApiReason !== undefined) {
           failures.set(endpoint, { kind: 'unusable', cause: missingApiReason, lacksApi: true });
           this.endpoints.failed(endpoint);
           continue;
         }
-        const isUnsupported = this.#rules.isUnserved(response);
-        const isAccepted = idempotent ? isFinal(response.status) : !this.#rules.isUntaken(response);
+        const isUnsupported = this.#rules.isUnsupportedByMember(response);
+        const isAccepted = idempotent
+          ? isFinal(response.status)
+          : !this.#rules.isSafeToRetry(response);
         if (isAccepted && !isUnsupported) {
           if (response.status < 500) this.endpoints.answered(endpoint);
           else this.endpoints.failed(endpoint);
           return response;
         }
         const cause = `${response.status}: ${response.body.trim().slice(0, 200)}`;
-        failures.set(endpoint, {
-          kind: isUnsupported ? 'unserved' : 'refused',
-          cause,
-          answer: response,
-        });
+        failures.set(endpoint, { kind: isUnsupported ? 'unserved' : 'refused', cause, response });
         this.endpoints.failed(endpoint);
         continue;
       }
@@ -243,11 +236,11 @@ type Json = Readonly<Record<string, unknown>>;
  * the server rejects the request, or E_UNKNOWN_OUTCOME if a change may have been applied.
  * `checkHint` tells the user how to find out whether it was.
  */
-export async function askJson(
+export async function requestJson(
   sender: EtcdSender,
   { body, ...target }: Pick<HttpRequest, 'method' | 'path'> & { readonly body?: Json | undefined },
   { signal, timeoutMs }: CallOptions,
-  { code, look: checkHint }: { readonly code: ClientErrorCode; readonly look: string },
+  { code, checkHint }: { readonly code: ClientErrorCode; readonly checkHint: string },
 ): Promise<Json> {
   const text = body === undefined ? undefined : JSON.stringify(body);
   const request = { ...target, signal, body: text, contentType: 'application/json' };
@@ -265,7 +258,7 @@ export async function askJson(
 }
 
 /** Throws the error that corresponds to an unsuccessful response from the keys API. */
-export function throwAnswer(response: Answered, isWrite: boolean): never {
+export function throwResponseError(response: EndpointResponse, isWrite: boolean): never {
   const error = parseError(response);
   if (error === undefined) {
     const code = isWrite && response.status >= 500 ? 'E_UNKNOWN_OUTCOME' : 'E_BAD_ANSWER';

@@ -5,7 +5,7 @@
 export const defaultEndpoints = 'http://127.0.0.1:2379,http://127.0.0.1:4001';
 
 /** Parses a comma-separated list of URLs. The scheme defaults to `http://`. */
-export function readEndpointList(text: string): readonly string[] {
+export function parseEndpointList(text: string): readonly string[] {
   return text
     .split(',')
     .map((url) => url.trim())

@@ -9,10 +9,24 @@ export type { MemberInfo } from './members.js';
 export type { Permissions, RoleInfo, UserInfo } from './auth.js';
 export { ClientError, EtcdApiError, isEtcdError, isUnmetCondition } from './errors.js';
 export type { ClientErrorCode } from './errors.js';
-export { defaultEndpoints, readEndpointList } from './endpoints.js';
+export { defaultEndpoints, parseEndpointList } from './endpoints.js';
 export { Connections } from './request.js';
-export type { Exchange, HttpAnswer, HttpFailure, HttpRequest, HttpResult } from './request.js';
-export { isUnknownPath, whyWithoutV2 } from './api-rules.js';
+export type { Exchange, HttpResponse, HttpFailure, HttpRequest, HttpResult } from './request.js';
+export { isUnknownPath, explainMissingV2 } from './api-rules.js';
 // Cluster membership as served on the peer port.
 export { fetchCluster, parseMembers, renderMembers } from './peer-info.js';
 export type { RemoteCluster, RemoteMember } from './peer-info.js';
+
+// Deprecated aliases for names that earlier releases exported.
+export {
+  /** @deprecated Use `parseEndpointList`. */
+  parseEndpointList as readEndpointList,
+} from './endpoints.js';
+export type {
+  /** @deprecated Use `HttpResponse`. */
+  HttpResponse as HttpAnswer,
+} from './request.js';
+export {
+  /** @deprecated Use `explainMissingV2`. */
+  explainMissingV2 as whyWithoutV2,
+} from './api-rules.js';

@@ -1,8 +1,8 @@
 // Client for the v2 keys API: get, set, compare-and-swap and delete (etcd 2.3 documentation, api.md).
-import { percentEncoded } from '@corral/kit';
+import { percentEncodeRawText } from '@corral/kit';
 import { parseKeyResponse } from './answers.js';
 import type { KeyResponse } from './answers.js';
-import { throwAnswer } from './client.js';
+import { throwResponseError } from './client.js';
 import type { CallOptions, EtcdSender } from './client.js';
 
 export type GetOptions = CallOptions & {
@@ -46,7 +46,7 @@ export class Keys {
       { method: 'GET', path, signal },
       { idempotent: true, timeoutMs },
     );
-    if (response.status !== 200) throwAnswer(response, false);
+    if (response.status !== 200) throwResponseError(response, false);
     return parseKeyResponse(response);
   }
 
@@ -90,7 +90,7 @@ export class Keys {
       { method, path, body, signal },
       { idempotent: false, timeoutMs },
     );
-    if (response.status !== 200 && response.status !== 201) throwAnswer(response, true);
+    if (response.status !== 200 && response.status !== 201) throwResponseError(response, true);
     return parseKeyResponse(response, 'E_UNKNOWN_OUTCOME');
   }
 }
@@ -98,7 +98,7 @@ export class Keys {
 /** Builds the request path of `key` under `/v2/keys`, with each segment percent-encoded. */
 export function keyPath(key: string, query = ''): string {
   const segments = key.split('/').filter((segment) => segment !== '');
-  const path = ['/v2/keys', ...segments.map(percentEncoded)].join('/');
+  const path = ['/v2/keys', ...segments.map(percentEncodeRawText)].join('/');
   return query === '' ? path : `${path}?${query}`;
 }
 
@@ -108,7 +108,7 @@ function encodeForm(
   const pairs: string[] = [];
   for (const [name, value] of Object.entries(fields)) {
     if (value === undefined || (value === false && name !== 'prevExist')) continue;
-    pairs.push(`${name}=${percentEncoded(String(value))}`);
+    pairs.push(`${name}=${percentEncodeRawText(String(value))}`);
   }
   return pairs.join('&');
 }

@@ -1,6 +1,6 @@
 // Client for the v2 members API (etcd 2.3 documentation, members_api.md).
 import { parseJson } from './answers.js';
-import { askJson } from './client.js';
+import { requestJson } from './client.js';
 import type { CallOptions, EtcdSender } from './client.js';
 
 export type MemberInfo = {
@@ -53,8 +53,8 @@ export class MembersApi {
     options: CallOptions,
     body?: Readonly<Record<string, unknown>>,
   ): Promise<Readonly<Record<string, unknown>>> {
-    const errorOptions = { code: 'E_MEMBER_REFUSED', look: 'list the members' } as const;
-    return askJson(this.#sender, { method, path, body }, options, errorOptions);
+    const errorOptions = { code: 'E_MEMBER_REFUSED', checkHint: 'list the members' } as const;
+    return requestJson(this.#sender, { method, path, body }, options, errorOptions);
   }
 }
 

@@ -1,6 +1,6 @@
 // Reads a cluster's membership from `GET /members` on a member's peer port. That response has IDs
 // as decimal numbers that can exceed 2^53, so they are parsed as strings.
-import type { Dialling } from '@corral/kit';
+import type { DialOptions } from '@corral/kit';
 import { ClientError } from './errors.js';
 import { Connections } from './request.js';
 
@@ -17,7 +17,7 @@ export type RemoteCluster = {
   readonly members: readonly RemoteMember[];
 };
 
-export type FetchOptions = Dialling & {
+export type FetchOptions = DialOptions & {
   /** Timeout for each peer. */
   readonly timeoutMs: number;
   readonly signal?: AbortSignal | undefined;

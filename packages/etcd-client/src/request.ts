@@ -6,7 +6,7 @@ import { Agent as TlsAgent, request as httpsRequest } from 'node:https';
 import type { Readable } from 'node:stream';
 import { TLSSocket } from 'node:tls';
 import type { SecureContext, SecureContextOptions } from 'node:tls';
-import { serverIdentity, systemClock, unbracketed } from '@corral/kit';
+import { serverIdentityOptions, systemClock, unbracketHost } from '@corral/kit';
 import type { DialMap, Timer } from '@corral/kit';
 
 export type HttpRequest = {
@@ -22,7 +22,7 @@ export type HttpRequest = {
   readonly signal?: AbortSignal | undefined;
 };
 
-export type HttpAnswer = {
+export type HttpResponse = {
   readonly status: number;
   readonly headers: IncomingMessage['headers'];
   readonly body: string;
@@ -38,7 +38,7 @@ export type HttpFailure = {
 };
 
 export type HttpResult =
-  | { readonly ok: true; readonly answer: HttpAnswer }
+  | { readonly ok: true; readonly answer: HttpResponse }
   | { readonly ok: false; readonly failure: HttpFailure };
 
 export type ConnectionOptions = {
@@ -65,14 +65,14 @@ export type ConnectionOptions = {
   readonly onConnect?: ((endpoint: string) => void) | undefined;
 };
 
-export type AnswerStream = Readable & Pick<IncomingMessage, 'statusCode' | 'headers'>;
+export type ResponseStream = Readable & Pick<IncomingMessage, 'statusCode' | 'headers'>;
 
 /**
  * A response whose headers have arrived and whose body is still streaming. The caller must call
  * `done` when it has finished reading.
  */
 export type StreamingResponse = {
-  readonly response: AnswerStream;
+  readonly response: ResponseStream;
   readonly done: () => void;
   /** Returns the reason (timeout or abort) if the client itself ended the request. */
   readonly endedBy: () => Error | undefined;
@@ -252,7 +252,7 @@ export class Connections implements Exchange {
       headers['Content-Length'] = Buffer.byteLength(request.body);
     }
     const secure = url.protocol === 'https:';
-    const hostname = unbracketed(url.hostname);
+    const hostname = unbracketHost(url.hostname);
     const pooledAgent = secure ? this.#httpsAgent : this.#httpAgent;
     const options: RequestOptions = {
       host: this.#dialMap(hostname),
@@ -265,7 +265,7 @@ export class Connections implements Exchange {
     if (!secure) return httpRequest(options);
     const secureContext = this.#secureContext?.();
     const trust = secureContext === undefined ? this.#tlsOptions : { secureContext };
-    const identity = serverIdentity(hostname, this.#takesAnyCertificate);
+    const identity = serverIdentityOptions(hostname, this.#takesAnyCertificate);
     return httpsRequest({ ...options, ...trust, ...identity });
   }
 }

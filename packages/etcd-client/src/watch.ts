@@ -5,8 +5,8 @@ import { backoff } from '@corral/kit';
 import { parseKeyResponse } from './answers.js';
 import type { KeyResponse } from './answers.js';
 import { ClientError } from './errors.js';
-import { throwAnswer } from './client.js';
-import type { Answered, EtcdSender } from './client.js';
+import { throwResponseError } from './client.js';
+import type { EndpointResponse, EtcdSender } from './client.js';
 import { keyPath } from './keys.js';
 
 export type WatchOptions = {
@@ -33,7 +33,7 @@ export async function* watchKey(
     const outcome = await pollForEvent(sender, key, { ...options, waitIndex });
     if (isAborted(signal)) return;
     if (outcome.event === undefined) {
-      waitIndex = Math.max(waitIndex, outcome.seenIndex + 1);
+      waitIndex = Math.max(waitIndex, outcome.scannedIndex + 1);
       await sender.clock.sleep(retryBackoff.next(), { signal }).catch(() => undefined);
       continue;
     }
@@ -65,7 +65,7 @@ async function fetchCurrentIndex(
 /** An event, or the index up to which the long poll is known to have found no event (0 if unknown). */
 type PollResult =
   | { readonly event: KeyResponse }
-  | { readonly event: undefined; readonly seenIndex: number };
+  | { readonly event: undefined; readonly scannedIndex: number };
 
 /** Performs one long poll. */
 async function pollForEvent(
@@ -82,17 +82,17 @@ async function pollForEvent(
   const result = await sender.connections.exchange(endpoint, { method: 'GET', path, signal });
   if (!result.ok) {
     if (!isAborted(signal)) sender.endpoints.failed(endpoint);
-    return { event: undefined, seenIndex: 0 };
+    return { event: undefined, scannedIndex: 0 };
   }
   const response = { ...result.answer, endpoint };
   if (response.status >= 500 || response.body.trim() === '') {
     sender.endpoints.failed(endpoint);
     return {
       event: undefined,
-      seenIndex: response.status === 200 ? lastScannedIndex(response) : 0,
+      scannedIndex: response.status === 200 ? lastScannedIndex(response) : 0,
     };
   }
-  if (response.status !== 200) throwAnswer(response, false);
+  if (response.status !== 200) throwResponseError(response, false);
   return { event: parseKeyResponse(response) };
 }
 
@@ -103,7 +103,7 @@ async function pollForEvent(
  * history while other keys are written. Only a body with a delimited end counts, because any other
  * may have been truncated.
  */
-function lastScannedIndex({ headers }: Answered): number {
+function lastScannedIndex({ headers }: EndpointResponse): number {
   const isDelimited =
     headers['transfer-encoding'] === 'chunked' || headers['content-length'] === '0';
   const index = Number(headers['x-etcd-index'] ?? 0);

@@ -1,10 +1,10 @@
 // Every command reports a missing v2 API as the cause of its failure.
 import { describe, expect, it } from 'vitest';
-import { withoutV2 } from '../src/api-rules.js';
-import { client } from './support/clients.js';
-import { fakeMember, sendJson, written } from './support/fakes.js';
+import { describeMissingV2 } from '../src/api-rules.js';
+import { createClient } from './support/clients.js';
+import { fakeMember, sendJson, setResponse } from './support/fakes.js';
 import type { FakeMember } from './support/fakes.js';
-import { ours } from './support/etcdctl.js';
+import { runOurs } from './support/etcdctl.js';
 
 const fakeEtcdWithoutV2 = (): Promise<FakeMember> =>
   fakeMember((response, { path }) => {
@@ -25,7 +25,7 @@ describe('an etcd without the v2 API', () => {
   ])('is reported as the cause by etcdctl %s', async (...args) => {
     const { url } = await fakeEtcdWithoutV2();
 
-    const result = await ours(args, { endpoints: url });
+    const result = await runOurs(args, { endpoints: url });
 
     expect(result.code).not.toBe(0);
     expect(result.stderr).toContain(reason);
@@ -34,10 +34,10 @@ describe('an etcd without the v2 API', () => {
   it('is skipped when another member serves the API', async () => {
     const [withoutV2Api, member] = [
       await fakeEtcdWithoutV2(),
-      await fakeMember((response) => sendJson(response, 200, written)),
+      await fakeMember((response) => sendJson(response, 200, setResponse)),
     ];
 
-    const { endpoint } = await client([withoutV2Api.url, member.url]).keys.set('/a', '1');
+    const { endpoint } = await createClient([withoutV2Api.url, member.url]).keys.set('/a', '1');
 
     expect(endpoint).toBe(member.url);
   });
@@ -47,6 +47,6 @@ describe('an etcd without the v2 API', () => {
     ['3.5.12', expect.stringMatching(/start it with --enable-v2$/)],
     ['3.6.0', expect.stringContaining('use 3.5 or older')],
   ])('gets the right advice for version %s', (version, expected) => {
-    expect(withoutV2(version)).toEqual(expected);
+    expect(describeMissingV2(version)).toEqual(expected);
   });
 });

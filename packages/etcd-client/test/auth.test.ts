@@ -1,8 +1,8 @@
 // Tests the auth API client against a fake member: the requests, the parsing of responses, and the
 // credentials sent with every request.
 import { describe, expect, it } from 'vitest';
-import { client } from './support/clients.js';
-import { fakeMember, sendJson, written } from './support/fakes.js';
+import { createClient } from './support/clients.js';
+import { fakeMember, sendJson, setResponse } from './support/fakes.js';
 import type { FakeMember } from './support/fakes.js';
 
 /** Starts a fake member that responds to every request with `status` and `body`. */
@@ -13,7 +13,7 @@ function memberResponding(status: number, body: unknown): Promise<FakeMember> {
 describe('AuthApi', () => {
   it('sends the requests that etcd expects', async () => {
     const member = await memberResponding(200, {});
-    const { auth } = client([member.url]);
+    const { auth } = createClient([member.url]);
     const permissions = { read: ['/a*'], write: [] };
 
     await auth.enable();
@@ -28,20 +28,20 @@ describe('AuthApi', () => {
     await auth.removeRole('r');
 
     const noPermissions = '"permissions":{"kv":{"read":null,"write":null}}';
-    expect(member.seen.map(({ method, path, body }) => `${method} ${path} ${body}`.trim())).toEqual(
-      [
-        'PUT /v2/auth/enable',
-        'DELETE /v2/auth/enable',
-        'PUT /v2/auth/users/a%2Fb {"user":"a/b","password":"pw","roles":null}',
-        'PUT /v2/auth/users/bob {"user":"bob","roles":null,"grant":["r"]}',
-        'PUT /v2/auth/users/bob {"user":"bob","roles":null,"revoke":["r"]}',
-        'DELETE /v2/auth/users/bob',
-        `PUT /v2/auth/roles/r {"role":"r",${noPermissions}}`,
-        `PUT /v2/auth/roles/r {"role":"r",${noPermissions},"grant":{"kv":{"read":["/a*"],"write":[]}}}`,
-        `PUT /v2/auth/roles/r {"role":"r",${noPermissions},"revoke":{"kv":{"read":["/a*"],"write":[]}}}`,
-        'DELETE /v2/auth/roles/r',
-      ],
-    );
+    expect(
+      member.requests.map(({ method, path, body }) => `${method} ${path} ${body}`.trim()),
+    ).toEqual([
+      'PUT /v2/auth/enable',
+      'DELETE /v2/auth/enable',
+      'PUT /v2/auth/users/a%2Fb {"user":"a/b","password":"pw","roles":null}',
+      'PUT /v2/auth/users/bob {"user":"bob","roles":null,"grant":["r"]}',
+      'PUT /v2/auth/users/bob {"user":"bob","roles":null,"revoke":["r"]}',
+      'DELETE /v2/auth/users/bob',
+      `PUT /v2/auth/roles/r {"role":"r",${noPermissions}}`,
+      `PUT /v2/auth/roles/r {"role":"r",${noPermissions},"grant":{"kv":{"read":["/a*"],"write":[]}}}`,
+      `PUT /v2/auth/roles/r {"role":"r",${noPermissions},"revoke":{"kv":{"read":["/a*"],"write":[]}}}`,
+      'DELETE /v2/auth/roles/r',
+    ]);
   });
 
   it("parses a user's roles from objects or names, and treats missing lists as empty", async () => {
@@ -52,9 +52,9 @@ describe('AuthApi', () => {
     const userMember = await memberResponding(200, { user: 'bob', roles: ['r', 's'] });
     const emptyMember = await memberResponding(200, { users: null });
 
-    const users = await client([listMember.url]).auth.users();
-    const bob = await client([userMember.url]).auth.user('bob');
-    const noUsers = await client([emptyMember.url]).auth.users();
+    const users = await createClient([listMember.url]).auth.users();
+    const bob = await createClient([userMember.url]).auth.user('bob');
+    const noUsers = await createClient([emptyMember.url]).auth.users();
 
     expect(users).toEqual([
       { name: 'bob', roles: ['r'] },
@@ -69,8 +69,8 @@ describe('AuthApi', () => {
     const rolesMember = await memberResponding(200, { roles: [role] });
     const enabledMember = await memberResponding(200, { enabled: true });
 
-    const roles = await client([rolesMember.url]).auth.roles();
-    const enabled = await client([enabledMember.url]).auth.isEnabled();
+    const roles = await createClient([rolesMember.url]).auth.roles();
+    const enabled = await createClient([enabledMember.url]).auth.isEnabled();
 
     expect(roles).toEqual([{ name: 'r', permissions: { read: ['/a'], write: [] } }]);
     expect(enabled).toBe(true);
@@ -82,7 +82,7 @@ describe('AuthApi', () => {
     [500, 'write', 'E_UNKNOWN_OUTCOME'],
   ])('maps status %d for a %s to %s', async (status, kind, code) => {
     const member = await memberResponding(status, { message: 'because' });
-    const { auth } = client([member.url]);
+    const { auth } = createClient([member.url]);
 
     const request = kind === 'read' ? auth.users() : auth.addRole('r');
 
@@ -98,9 +98,9 @@ describe('credentials', () => {
     const headers: (string | undefined)[] = [];
     const member = await fakeMember((response) => {
       headers.push(response.req.headers.authorization);
-      sendJson(response, 200, { ...written, members: [] });
+      sendJson(response, 200, { ...setResponse, members: [] });
     });
-    const etcd = client([member.url], credentials);
+    const etcd = createClient([member.url], credentials);
     await etcd.keys.set('/a', '1');
     await etcd.members.list();
     await etcd.watch('/a', { waitIndex: 7 }).next();

@@ -7,9 +7,9 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { TestContext } from 'vitest';
-import { apiOf } from '../src/etcdctl/which-api.js';
-import { patient } from './support/etcdctl.js';
-import { installed, ourEtcd, ourNewerEtcd, realEtcd, startServer } from './support/servers.js';
+import { selectApi } from '../src/etcdctl/which-api.js';
+import { longTimeouts } from './support/etcdctl.js';
+import { areInstalled, ourEtcd, ourNewerEtcd, realEtcd, startServer } from './support/servers.js';
 
 type RunResult = { code: number | null; stdout: string; stderr: string };
 type Variables = Readonly<Record<string, string>>;
@@ -29,19 +29,19 @@ class Shell {
     this.#context = context;
   }
 
-  start(line: string): { readonly ran: RunResult; readonly exited: Promise<RunResult> } {
+  start(line: string): { readonly result: RunResult; readonly exited: Promise<RunResult> } {
     const [command = '', input = ''] = line.split(' <');
     const args = command.split(' ');
     const commandIndex = args.findIndex((arg) => !/^[A-Z_]+=/.test(arg));
     const variables = args.slice(0, commandIndex).map((arg) => arg.split('='));
     const env = {
       ETCDCTL_ENDPOINTS: this.url,
-      ...patient,
+      ...longTimeouts,
       ...(Object.fromEntries(variables) as Variables),
     };
     const program = join(import.meta.dirname, '../bin/etcdctl.js');
     const commandArgs = args.slice(commandIndex);
-    const isV2 = this.hasV2 && apiOf(commandArgs, (env as Variables)['ETCDCTL_API']) === '2';
+    const isV2 = this.hasV2 && selectApi(commandArgs, (env as Variables)['ETCDCTL_API']) === '2';
     // On a busy machine, hashing a password can exceed the v2 default timeout of 2 s.
     const timeoutFlags = isV2 ? ['--timeout=60s', '--total-timeout=60s'] : [];
     const child = spawn(process.execPath, [program, ...timeoutFlags, ...commandArgs], { env });
@@ -51,7 +51,7 @@ class Shell {
     child.stderr.on('data', (chunk) => (result.stderr += String(chunk)));
     child.stdin.on('error', () => undefined).end(input);
     const exited = once(child, 'close').then(() => Object.assign(result, { code: child.exitCode }));
-    return { ran: result, exited };
+    return { result, exited };
   }
 
   run(line: string): Promise<RunResult> {
@@ -83,7 +83,7 @@ async function startShell(
 
 const [v2, v3] = ['ETCDCTL_API=2', 'ETCDCTL_API=3'];
 const matching = (pattern: RegExp): string => expect.stringMatching(pattern) as string;
-const dualApiServers = [ourEtcd, ...(installed(realEtcd) ? [realEtcd] : [])];
+const dualApiServers = [ourEtcd, ...(areInstalled(realEtcd) ? [realEtcd] : [])];
 
 describe.concurrent.for(dualApiServers)('etcdctl against %s with both APIs', (program) => {
   it('protects the keys of both APIs when running a v2 script', async (context) => {
@@ -315,7 +315,7 @@ describe.concurrent('etcdctl against a server with both APIs', () => {
     );
     await shell.ok(`${v3} role grant-permission app read k`);
     await shell.run('auth enable');
-    const [guest, bob] = [shell.start('watch k').ran, shell.start('-u bob:pw watch k').ran];
+    const [guest, bob] = [shell.start('watch k').result, shell.start('-u bob:pw watch k').result];
 
     await context.expect
       .poll(() => guest.stderr)
@@ -334,7 +334,7 @@ describe.concurrent('etcdctl against a server with one API', () => {
   it('prints the usual output for a v2 script when v3 is disabled', async (context) => {
     const shell = await startShell(ourEtcd, context, '--enable-v3=false');
     await shell.ok('user add root:pw', 'role add app', 'role grant app --path /a --read');
-    const watch = shell.start('watch /a').ran;
+    const watch = shell.start('watch /a').result;
 
     await context.expect.poll(async () => (await shell.ok('set /a 1'), watch.code)).toBe(0);
     expect(watch).toEqual({ code: 0, stdout: '1\n', stderr: '' });

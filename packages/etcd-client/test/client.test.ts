@@ -4,12 +4,12 @@ import { systemClock } from '@corral/kit';
 import { refusingUrl } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { ClientError, EtcdApiError, isEtcdError } from '../src/errors.js';
-import { client } from './support/clients.js';
-import { fakeMember, fakeTcp, sendJson, written } from './support/fakes.js';
+import { createClient } from './support/clients.js';
+import { fakeMember, fakeTcp, sendJson, setResponse } from './support/fakes.js';
 import type { FakeMember } from './support/fakes.js';
 
 const healthyMember = (): Promise<FakeMember> =>
-  fakeMember((response) => sendJson(response, 200, written));
+  fakeMember((response) => sendJson(response, 200, setResponse));
 
 const captureError = (promise: Promise<unknown>): Promise<unknown> =>
   promise.then(
@@ -38,12 +38,12 @@ const truncateResponse: Behavior = (response) => {
 describe('writes', () => {
   it('fail over to the next endpoint when a connection is refused', async () => {
     const member = await healthyMember();
-    const etcd = client([await refusingUrl(), member.url]);
+    const etcd = createClient([await refusingUrl(), member.url]);
 
     const { endpoint } = await etcd.keys.set('/a', '1');
 
     expect(endpoint).toBe(member.url);
-    expect(member.seen).toEqual([{ method: 'PUT', path: '/v2/keys/a', body: 'value=1' }]);
+    expect(member.requests).toEqual([{ method: 'PUT', path: '/v2/keys/a', body: 'value=1' }]);
   });
 
   it.each([
@@ -56,12 +56,12 @@ describe('writes', () => {
     async (_label, status, body) => {
       const rejecting = await fakeMember((response) => sendJson(response, status, body));
       const member = await healthyMember();
-      const etcd = client([rejecting.url, member.url]);
+      const etcd = createClient([rejecting.url, member.url]);
 
       const { endpoint } = await etcd.keys.set('/a', '1');
 
       expect(endpoint).toBe(member.url);
-      expect([rejecting.seen.length, member.seen.length]).toEqual([1, 1]);
+      expect([rejecting.requests.length, member.requests.length]).toEqual([1, 1]);
     },
   );
 
@@ -83,29 +83,29 @@ describe('writes', () => {
   ])('have an unknown outcome and are not retried after %s', async (_label, behavior) => {
     const broken = await fakeMember(behavior);
     const other = await healthyMember();
-    const etcd = client([broken.url, other.url], { timeoutMs: 1_500 });
+    const etcd = createClient([broken.url, other.url], { timeoutMs: 1_500 });
 
     const failure = await captureError(etcd.keys.set('/a', '1'));
 
     expect(failure).toBeInstanceOf(ClientError);
     expect(failure).toMatchObject({ code: 'E_UNKNOWN_OUTCOME' });
-    expect([broken.seen.length, other.seen.length]).toEqual([1, 0]);
+    expect([broken.requests.length, other.requests.length]).toEqual([1, 0]);
   });
 
   it('are not resent when the member closes a pooled connection', async () => {
     let calls = 0;
     const member = await fakeMember((response) => {
       calls += 1;
-      if (calls === 1) sendJson(response, 200, written);
+      if (calls === 1) sendJson(response, 200, setResponse);
       else response.socket?.destroy();
     });
-    const etcd = client([member.url]);
+    const etcd = createClient([member.url]);
     await etcd.keys.set('/a', '1');
 
     const failure = await captureError(etcd.keys.set('/a', '2'));
 
     expect(failure).toMatchObject({ code: 'E_UNKNOWN_OUTCOME' });
-    expect(member.seen.map((request) => request.body)).toEqual(['value=1', 'value=2']);
+    expect(member.requests.map((request) => request.body)).toEqual(['value=1', 'value=2']);
   });
 
   it('report a rejection by the store as an API error, without failing over', async () => {
@@ -113,7 +113,7 @@ describe('writes', () => {
       sendJson(response, 412, apiError(101, '[1 != 2]')),
     );
     const other = await healthyMember();
-    const etcd = client([member.url, other.url]);
+    const etcd = createClient([member.url, other.url]);
 
     const failure = await captureError(etcd.keys.set('/a', '1', { prevValue: '2' }));
 
@@ -127,7 +127,7 @@ describe('writes', () => {
       message: '101: x ([1 != 2])',
     });
     expect([isEtcdError(failure, 101), isEtcdError(failure, 100)]).toEqual([true, false]);
-    expect([other.seen.length, etcd.endpoints[0]]).toEqual([0, member.url]);
+    expect([other.requests.length, etcd.endpoints[0]]).toEqual([0, member.url]);
   });
 
   it('are retried until an election ends and a member accepts them', async () => {
@@ -135,9 +135,9 @@ describe('writes', () => {
     const member = await fakeMember((response, request) => {
       calls += 1;
       if (calls < 3) respondNoLeader(response, request);
-      else sendJson(response, 200, written);
+      else sendJson(response, 200, setResponse);
     });
-    const etcd = client([await refusingUrl(), member.url]);
+    const etcd = createClient([await refusingUrl(), member.url]);
 
     const { node } = await etcd.keys.set('/a', '1');
 
@@ -149,19 +149,19 @@ describe('writes', () => {
     const member = await fakeMember((response, request) => {
       systemClock.setTimer(500, () => respondNoLeader(response, request));
     });
-    const etcd = client([member.url], { timeoutMs: 800 });
+    const etcd = createClient([member.url], { timeoutMs: 800 });
 
     const failure = await captureError(etcd.keys.set('/a', '1'));
 
     expect(failure).toMatchObject({ code: 'E_NO_ENDPOINT' });
     expect(String(failure)).toContain('etcdserver: no leader');
-    expect(member.seen).toHaveLength(1);
+    expect(member.requests).toHaveLength(1);
   });
 
   it('list every endpoint and its error when none accepts before the timeout', async () => {
     const first = await refusingUrl();
     const second = await fakeMember(respondNoLeader);
-    const etcd = client([first, second.url], { timeoutMs: 300 });
+    const etcd = createClient([first, second.url], { timeoutMs: 300 });
 
     const failure = await captureError(etcd.keys.set('/a', '1'));
 
@@ -169,7 +169,7 @@ describe('writes', () => {
     expect(String(failure)).toContain(`${first} (connect ECONNREFUSED`);
     expect(String(failure)).toContain(`${second.url} (500: `);
     expect(String(failure).split(first)).toHaveLength(2);
-    expect(second.seen.length).toBeGreaterThan(1);
+    expect(second.requests.length).toBeGreaterThan(1);
   });
 
   it("reject with the signal's reason on abort, without trying another endpoint", async () => {
@@ -177,12 +177,12 @@ describe('writes', () => {
     const reason = new Error('the user left');
     const hanging = await fakeMember(() => controller.abort(reason));
     const other = await healthyMember();
-    const etcd = client([hanging.url, other.url]);
+    const etcd = createClient([hanging.url, other.url]);
 
     const failure = await captureError(etcd.keys.set('/a', '1', { signal: controller.signal }));
 
     expect(failure).toBe(reason);
-    expect([etcd.endpoints[0], other.seen.length]).toEqual([hanging.url, 0]);
+    expect([etcd.endpoints[0], other.requests.length]).toEqual([hanging.url, 0]);
   });
 });
 
@@ -195,38 +195,38 @@ describe('reads', () => {
   ])('fail over to the next endpoint after %s', async (_label, behavior) => {
     const broken = await fakeMember(behavior);
     const member = await healthyMember();
-    const etcd = client([broken.url, member.url], { timeoutMs: 3_000 });
+    const etcd = createClient([broken.url, member.url], { timeoutMs: 3_000 });
 
     const { endpoint, node } = await etcd.keys.get('/a');
 
     expect([endpoint, node.value]).toEqual([member.url, '1']);
-    expect(broken.seen).toHaveLength(1);
+    expect(broken.requests).toHaveLength(1);
   });
 
   it('give a slow endpoint the time that was reserved for unreachable ones', async () => {
     const slow = await fakeMember((response) => {
-      systemClock.setTimer(1_000, () => sendJson(response, 200, written));
+      systemClock.setTimer(1_000, () => sendJson(response, 200, setResponse));
     });
     const deadUrls = await Promise.all(Array.from({ length: 8 }, () => refusingUrl()));
-    const etcd = client([slow.url, ...deadUrls], { timeoutMs: 6_000 });
+    const etcd = createClient([slow.url, ...deadUrls], { timeoutMs: 6_000 });
 
     const { node } = await etcd.keys.get('/a', { quorum: true });
 
-    expect([node.value, slow.seen.length]).toEqual(['1', 2]);
+    expect([node.value, slow.requests.length]).toEqual(['1', 2]);
   });
 
   it('try each endpoint only once with rounds: 1', async () => {
     const member = await fakeMember((response) => response.writeHead(502).end('Bad Gateway'));
-    const etcd = client([member.url, await refusingUrl()], { rounds: 1 });
+    const etcd = createClient([member.url, await refusingUrl()], { rounds: 1 });
 
     await captureError(etcd.keys.get('/a'));
 
-    expect(member.seen).toHaveLength(1);
+    expect(member.requests).toHaveLength(1);
   });
 
   it('report the last server error when no endpoint succeeds', async () => {
     const member = await fakeMember(respondNoLeader);
-    const etcd = client([await refusingUrl(), member.url], { timeoutMs: 300 });
+    const etcd = createClient([await refusingUrl(), member.url], { timeoutMs: 300 });
 
     const failure = await captureError(etcd.keys.get('/a', { quorum: true }));
 
@@ -238,9 +238,9 @@ describe('reads', () => {
     const member = await fakeMember((response) => {
       calls += 1;
       if (calls === 2) response.socket?.destroy();
-      else sendJson(response, 200, written);
+      else sendJson(response, 200, setResponse);
     });
-    const etcd = client([member.url]);
+    const etcd = createClient([member.url]);
     await etcd.keys.get('/a');
 
     const { node } = await etcd.keys.get('/a');
@@ -250,7 +250,7 @@ describe('reads', () => {
 
   it('fail with E_BAD_ANSWER when the response is not from etcd', async () => {
     const member = await fakeMember((response) => response.end('<html>hello'));
-    const etcd = client([member.url]);
+    const etcd = createClient([member.url]);
 
     const failure = await captureError(etcd.keys.get('/a'));
 
@@ -263,7 +263,7 @@ describe('endpoint selection', () => {
   it('prefers the last endpoint that responded, so a frozen member costs only one timeout', async () => {
     const frozen = await fakeTcp(() => undefined);
     const member = await healthyMember();
-    const etcd = client([frozen.url, member.url], { timeoutMs: 2_000 });
+    const etcd = createClient([frozen.url, member.url], { timeoutMs: 2_000 });
     await etcd.keys.get('/a');
 
     const { endpoint } = await etcd.keys.get('/a');
@@ -275,7 +275,7 @@ describe('endpoint selection', () => {
   it.each(['ftp://127.0.0.1:1', 'no url', 'http://127.0.0.1:99999'])(
     'fails with a reason for the invalid URL %j',
     async (url) => {
-      const etcd = client([url]);
+      const etcd = createClient([url]);
 
       const failure = await captureError(etcd.keys.set('/a', '1'));
 
@@ -285,7 +285,7 @@ describe('endpoint selection', () => {
   );
 
   it('reports that no endpoint was given', async () => {
-    const failure = await captureError(client([]).keys.get('/a'));
+    const failure = await captureError(createClient([]).keys.get('/a'));
 
     expect(String(failure)).toContain('none given');
   });
@@ -297,7 +297,7 @@ describe('endpoint selection', () => {
         members: [{ id: 'a', name: 'n1', peerURLs: [], clientURLs: urls }],
       }),
     );
-    const etcd = client([member.url]);
+    const etcd = createClient([member.url]);
 
     await etcd.sync();
     const before = [...etcd.endpoints];
@@ -310,10 +310,10 @@ describe('endpoint selection', () => {
 
   it('connects through the dial map, but keeps the original Host header', async () => {
     const member = await fakeMember((response) => {
-      sendJson(response, 200, { ...written, node: { key: response.req.headers.host } });
+      sendJson(response, 200, { ...setResponse, node: { key: response.req.headers.host } });
     });
     const { port } = new URL(member.url);
-    const etcd = client([`http://127.7.0.9:${port}`], {
+    const etcd = createClient([`http://127.7.0.9:${port}`], {
       dialMap: (host) => (host === '127.7.0.9' ? '127.0.0.1' : '127.0.0.99'),
     });
 

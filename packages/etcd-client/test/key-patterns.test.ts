@@ -1,6 +1,6 @@
 // Tests the conversion of permission keys between v3 ranges and v2 patterns.
 import { expect, it } from 'vitest';
-import { patternOf, rangeOfPattern, rangeText } from '../src/both-apis/key-patterns.js';
+import { rangeToPattern, patternToRange, formatRange } from '../src/both-apis/key-patterns.js';
 
 it.each([
   ['/a', '', '/a'],
@@ -15,16 +15,16 @@ it.each([
   ['a', '\0', undefined],
   ['\u00ff', '', undefined],
 ])('converts the v3 range %j to %j into the v2 pattern %j', (key, rangeEnd, pattern) => {
-  expect(patternOf({ key, rangeEnd })).toBe(pattern);
+  expect(rangeToPattern({ key, rangeEnd })).toBe(pattern);
 });
 
 it.each(['/a', '/app/*', '/app*', '/*', '/ä*', '/a*b'])(
   'preserves %s in a round trip',
   (pattern) => {
-    expect(patternOf(rangeOfPattern(pattern))).toBe(pattern);
+    expect(rangeToPattern(patternToRange(pattern))).toBe(pattern);
   },
 );
 
 it("prints the root role's permission without an empty prefix, as etcd does", () => {
-  expect(rangeText({ key: '', rangeEnd: '\0' })).toBe('[, <open ended>');
+  expect(formatRange({ key: '', rangeEnd: '\0' })).toBe('[, <open ended>');
 });

@@ -2,20 +2,20 @@
 import { describe, expect, it } from 'vitest';
 import type { EtcdClient } from '../src/etcd-client.js';
 import { keyPath } from '../src/keys.js';
-import { client } from './support/clients.js';
-import { fakeMember, sendJson, written } from './support/fakes.js';
-import type { Seen } from './support/fakes.js';
+import { createClient } from './support/clients.js';
+import { fakeMember, sendJson, setResponse } from './support/fakes.js';
+import type { RecordedRequest } from './support/fakes.js';
 
 async function captureRequest(
   call: (etcd: EtcdClient) => Promise<unknown>,
-): Promise<Seen | undefined> {
-  const member = await fakeMember((response) => sendJson(response, 200, written));
-  await call(client([member.url]));
-  return member.seen[0];
+): Promise<RecordedRequest | undefined> {
+  const member = await fakeMember((response) => sendJson(response, 200, setResponse));
+  await call(createClient([member.url]));
+  return member.requests[0];
 }
 
 describe('key requests', () => {
-  it.each<[string, (etcd: EtcdClient) => Promise<unknown>, Seen]>([
+  it.each<[string, (etcd: EtcdClient) => Promise<unknown>, RecordedRequest]>([
     [
       'get',
       (etcd) => etcd.keys.get('/a', { recursive: true, sorted: true, quorum: true }),
@@ -80,7 +80,7 @@ describe('key responses', () => {
       response.end(JSON.stringify({ action: 'set', node, prevNode }));
     });
 
-    const result = await client([member.url]).keys.set('/a', '');
+    const result = await createClient([member.url]).keys.set('/a', '');
 
     const common = { nodes: [], dir: false, expiration: undefined, ttl: undefined };
     expect(result).toEqual({
@@ -116,7 +116,7 @@ describe('key responses', () => {
       sendJson(response, 200, { action: 'get', node: { dir: true, nodes } });
     });
 
-    const { node } = await client([member.url]).keys.get('/', { recursive: true });
+    const { node } = await createClient([member.url]).keys.get('/', { recursive: true });
 
     expect([node.key, node.nodes[0]?.key, node.nodes[0]?.nodes[0]?.value]).toEqual(['', '/d', '1']);
   });

@@ -3,7 +3,7 @@ import { refusingUrl } from '@corral/kit/testing';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { fetchCluster, parseMembers, renderMembers } from '../src/peer-info.js';
-import { client } from './support/clients.js';
+import { createClient } from './support/clients.js';
 import { fakeMember, fakeTcp, sendJson } from './support/fakes.js';
 import type { FakeMember } from './support/fakes.js';
 
@@ -16,7 +16,7 @@ describe('MembersApi', () => {
       sendJson(response, 200, { members: [n1, { id: 'b', name: '', peerURLs: ['http://p2'] }] }),
     );
 
-    expect(await client([member.url]).members.list()).toEqual([
+    expect(await createClient([member.url]).members.list()).toEqual([
       { id: 'ade526', name: 'n1', peerUrls: ['http://p1'], clientUrls: ['http://c1'] },
       { id: 'b', name: '', peerUrls: ['http://p2'], clientUrls: [] },
     ]);
@@ -26,14 +26,14 @@ describe('MembersApi', () => {
     const member = await fakeMember((response, { method }) =>
       method === 'POST' ? sendJson(response, 201, n1) : response.writeHead(204).end(),
     );
-    const { members } = client([member.url]);
+    const { members } = createClient([member.url]);
 
     const added = await members.add(['http://p1']);
     await members.update('ade526', ['http://p9']);
     await members.remove('ade526');
 
     expect(added.id).toBe('ade526');
-    expect(member.seen).toEqual([
+    expect(member.requests).toEqual([
       { method: 'POST', path: '/v2/members', body: '{"peerURLs":["http://p1"]}' },
       { method: 'PUT', path: '/v2/members/ade526', body: '{"peerURLs":["http://p9"]}' },
       { method: 'DELETE', path: '/v2/members/ade526', body: '' },
@@ -45,7 +45,7 @@ describe('MembersApi', () => {
       sendJson(response, 409, { message: 'peerURL exists' }),
     );
 
-    const added = client([member.url]).members.add(['http://p1']);
+    const added = createClient([member.url]).members.add(['http://p1']);
 
     await expect(added).rejects.toMatchObject({
       code: 'E_MEMBER_REFUSED',
@@ -58,7 +58,7 @@ describe('MembersApi', () => {
       sendJson(response, 500, { message: 'request timed out' }),
     );
 
-    const removed = client([member.url]).members.remove('a');
+    const removed = createClient([member.url]).members.remove('a');
 
     await expect(removed).rejects.toMatchObject({ code: 'E_UNKNOWN_OUTCOME' });
   });
@@ -70,12 +70,12 @@ describe('MembersApi', () => {
     );
     const informed = await fakeMember((response) => sendJson(response, 200, n1));
 
-    const leader = await client([frozen.url, electing.url, informed.url], {
+    const leader = await createClient([frozen.url, electing.url, informed.url], {
       timeoutMs: 2_000,
     }).members.leader();
 
     expect(leader?.name).toBe('n1');
-    expect(await client([electing.url]).members.leader()).toBeUndefined();
+    expect(await createClient([electing.url]).members.leader()).toBeUndefined();
   });
 });
 

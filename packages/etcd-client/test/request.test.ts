@@ -2,11 +2,11 @@
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { Worker } from 'node:worker_threads';
-import { opensslFound } from '@corral/kit/testing';
+import { hasOpenssl } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { Connections } from '../src/request.js';
 import type { ConnectionOptions } from '../src/request.js';
-import { fakeCertified, fakeMember, fakeTcp } from './support/fakes.js';
+import { fakeTlsWithNewCa, fakeMember, fakeTcp } from './support/fakes.js';
 
 function createConnections(options: ConnectionOptions = {}): Connections {
   const pool = new Connections(options);
@@ -149,7 +149,7 @@ describe('Connections.exchange', () => {
         const controller = new AbortController();
         const request = { method: 'GET', path: '/', signal: controller.signal } as const;
         const result = createConnections().exchange(member.url, request);
-        while (member.seen.length === 0) await new Promise((resolve) => setImmediate(resolve));
+        while (member.requests.length === 0) await new Promise((resolve) => setImmediate(resolve));
         controller.abort(new Error('enough'));
         await result;
       });
@@ -159,11 +159,11 @@ describe('Connections.exchange', () => {
   });
 });
 
-describe.runIf(opensslFound)('Connections.exchange over TLS', () => {
+describe.runIf(hasOpenssl)('Connections.exchange over TLS', () => {
   /** Starts a server with a certificate for 127.0.0.1 that is signed by `ca`. */
   async function tlsServer(): Promise<{ url: string; ca: string; requests: () => number }> {
     let requests = 0;
-    const { url, ca } = await fakeCertified({ san: 'IP:127.0.0.1' }, (request, response) => {
+    const { url, ca } = await fakeTlsWithNewCa({ san: 'IP:127.0.0.1' }, (request, response) => {
       requests += 1;
       request.resume();
       request.on('end', () => response.end('hello'));

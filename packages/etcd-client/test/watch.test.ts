@@ -3,7 +3,7 @@ import type { ServerResponse } from 'node:http';
 import { seededPrng } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
 import type { KeyResponse } from '../src/answers.js';
-import { client } from './support/clients.js';
+import { createClient } from './support/clients.js';
 import { fakeMember, sendJson } from './support/fakes.js';
 import type { FakeMember } from './support/fakes.js';
 
@@ -18,14 +18,14 @@ const setEvent = (index: number): unknown => ({
  */
 class FakeStore {
   index = 100;
-  oldest = 1;
+  oldestIndex = 1;
   readonly #events = new Set<number>();
   readonly #waiting = new Set<{ from: number; response: ServerResponse }>();
-  mood: (response: ServerResponse) => boolean = () => false;
+  intercept: (response: ServerResponse) => boolean = () => false;
 
-  member(): Promise<FakeMember> {
+  startMember(): Promise<FakeMember> {
     return fakeMember((response, { path }) => {
-      if (this.mood(response)) return;
+      if (this.intercept(response)) return;
       const query = new URL(path, 'http://x').searchParams;
       if (query.get('wait') !== 'true') sendJson(response, 200, setEvent(1), this.index);
       else this.#wait(Number(query.get('waitIndex')), response);
@@ -47,18 +47,18 @@ class FakeStore {
   }
 
   /** Simulates writes to other keys. Only the last 1,000 indexes stay in the history. */
-  othersWrite(count: number): void {
+  writeOtherKeys(count: number): void {
     this.index += count;
-    this.oldest = Math.max(1, this.index - 1_000);
+    this.oldestIndex = Math.max(1, this.index - 1_000);
   }
 
-  get waiting(): number {
+  get pendingPollCount(): number {
     return this.#waiting.size;
   }
 
   #wait(from: number, response: ServerResponse): void {
-    if (from < this.oldest) {
-      const cause = `the requested history has been cleared [${this.oldest}/${from}]`;
+    if (from < this.oldestIndex) {
+      const cause = `the requested history has been cleared [${this.oldestIndex}/${from}]`;
       const body = { errorCode: 401, message: 'outdated', cause, index: this.index };
       sendJson(response, 400, body, this.index);
       return;
@@ -86,15 +86,15 @@ describe('EtcdClient.watch', () => {
   it('starts with the next change, using an index from a quorum read', async () => {
     const store = new FakeStore();
     store.change();
-    const member = await store.member();
-    const events = client([member.url]).watch('/a');
+    const member = await store.startMember();
+    const events = createClient([member.url]).watch('/a');
 
     const next = events.next();
-    await waitUntil(() => store.waiting === 1);
+    await waitUntil(() => store.pendingPollCount === 1);
     store.change();
 
     expect((await next).value).toMatchObject({ node: { value: 'v102' } });
-    expect(member.seen.map((request) => request.path)).toEqual([
+    expect(member.requests.map((request) => request.path)).toEqual([
       '/v2/keys/a?quorum=true',
       '/v2/keys/a?wait=true&waitIndex=102',
     ]);
@@ -104,11 +104,11 @@ describe('EtcdClient.watch', () => {
   it('replays from a past index and continues with live events', async () => {
     const store = new FakeStore();
     for (let i = 0; i < 3; i += 1) store.change();
-    const events = client([(await store.member()).url]).watch('/a', { waitIndex: 102 });
+    const events = createClient([(await store.startMember()).url]).watch('/a', { waitIndex: 102 });
 
     const received = [await events.next(), await events.next()];
     const live = events.next();
-    await waitUntil(() => store.waiting === 1);
+    await waitUntil(() => store.pendingPollCount === 1);
     store.change();
 
     expect(
@@ -122,7 +122,7 @@ describe('EtcdClient.watch', () => {
     console.log(`watch: seed ${seed}`);
     const prng = seededPrng(seed);
     const store = new FakeStore();
-    store.mood = (response) => {
+    store.intercept = (response) => {
       const roll = prng.below(10);
       if (roll === 0) response.socket?.resetAndDestroy();
       else if (roll === 1) response.writeHead(503).end('{"message":"proxy: zero endpoints"}');
@@ -133,8 +133,12 @@ describe('EtcdClient.watch', () => {
       } else return false;
       return true;
     };
-    const members = [await store.member(), await store.member(), await store.member()];
-    const etcd = client(members.map((member) => member.url));
+    const members = [
+      await store.startMember(),
+      await store.startMember(),
+      await store.startMember(),
+    ];
+    const etcd = createClient(members.map((member) => member.url));
     const received: number[] = [];
     const done = (async () => {
       for await (const event of etcd.watch('/a', { waitIndex: 101 })) {
@@ -156,17 +160,17 @@ describe('EtcdClient.watch', () => {
 
   it('keeps a watch on a quiet key within the history while other keys are written', async () => {
     const store = new FakeStore();
-    const member = await store.member();
-    const events = client([member.url]).watch('/a');
+    const member = await store.startMember();
+    const events = createClient([member.url]).watch('/a');
     const next = events.next();
 
     for (let round = 0; round < 3; round += 1) {
-      await waitUntil(() => store.waiting === 1);
-      store.othersWrite(900);
+      await waitUntil(() => store.pendingPollCount === 1);
+      store.writeOtherKeys(900);
       store.endPolls();
-      await waitUntil(() => store.waiting === 0);
+      await waitUntil(() => store.pendingPollCount === 0);
     }
-    await waitUntil(() => store.waiting === 1);
+    await waitUntil(() => store.pendingPollCount === 1);
     store.change();
 
     expect((await next).value).toMatchObject({ node: { modifiedIndex: 2_801 } });
@@ -176,7 +180,7 @@ describe('EtcdClient.watch', () => {
   it('does not advance on an empty response whose end is not delimited', async () => {
     const store = new FakeStore();
     let truncatedCount = 0;
-    store.mood = (response) => {
+    store.intercept = (response) => {
       if (!response.req.url?.includes('wait=true') || truncatedCount > 0) return false;
       truncatedCount += 1;
       store.change();
@@ -188,7 +192,7 @@ describe('EtcdClient.watch', () => {
       response.socket?.end();
       return true;
     };
-    const events = client([(await store.member()).url]).watch('/a');
+    const events = createClient([(await store.startMember()).url]).watch('/a');
 
     const { value } = await events.next();
 
@@ -198,8 +202,8 @@ describe('EtcdClient.watch', () => {
 
   it('fails with error 401 when the requested history has been cleared', async () => {
     const store = new FakeStore();
-    store.othersWrite(5_000);
-    const events = client([(await store.member()).url]).watch('/a', { waitIndex: 50 });
+    store.writeOtherKeys(5_000);
+    const events = createClient([(await store.startMember()).url]).watch('/a', { waitIndex: 50 });
 
     const first = events.next();
 
@@ -209,21 +213,21 @@ describe('EtcdClient.watch', () => {
 
   it('ends on abort, closes its long poll and does not mark the endpoint as failed', async () => {
     const store = new FakeStore();
-    const members = [await store.member(), await store.member()];
-    const etcd = client(members.map((member) => member.url));
+    const members = [await store.startMember(), await store.startMember()];
+    const etcd = createClient(members.map((member) => member.url));
     const controller = new AbortController();
     const next = etcd.watch('/a', { signal: controller.signal }).next();
-    await waitUntil(() => store.waiting === 1);
+    await waitUntil(() => store.pendingPollCount === 1);
 
     controller.abort();
 
     expect(await next).toEqual({ value: undefined, done: true });
-    await waitUntil(() => store.waiting === 0);
+    await waitUntil(() => store.pendingPollCount === 0);
     expect(etcd.endpoints).toEqual(members.map((member) => member.url));
   });
 
   it('fails with E_NO_ENDPOINT when there are no endpoints', async () => {
-    const first = client([]).watch('/a', { waitIndex: 5 }).next();
+    const first = createClient([]).watch('/a', { waitIndex: 5 }).next();
 
     await expect(first).rejects.toMatchObject({ code: 'E_NO_ENDPOINT' });
   });
@@ -231,7 +235,7 @@ describe('EtcdClient.watch', () => {
   it('rejects a response without an X-Etcd-Index header', async () => {
     const member = await fakeMember((response) => response.end('{}'));
 
-    const first = client([member.url]).watch('/a').next();
+    const first = createClient([member.url]).watch('/a').next();
 
     await expect(first).rejects.toMatchObject({ code: 'E_BAD_ANSWER' });
   });

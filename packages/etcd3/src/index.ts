@@ -4,7 +4,7 @@
 export { MessageType } from './wire/message-type.js';
 export type { Empty, MessageOf, Sparse } from './wire/message-type.js';
 export type { LongMessage } from './wire/parts.js';
-export { WireError, partsOf } from './wire/reader.js';
+export { WireError, readDelimitedFields } from './wire/reader.js';
 export { bool, id, inner, int, list, protoNameOf, text, uid, uint } from './wire/field.js';
 export type { Field, MessageTable } from './wire/field.js';
 
@@ -119,7 +119,7 @@ export {
 } from './messages/internal.js';
 
 // Calls
-export { rpcOfGatewayPath, rpcs } from './messages/rpcs.js';
+export { rpcsByGatewayPath, rpcs } from './messages/rpcs.js';
 export type { Rpc, RpcName, Streams } from './messages/rpcs.js';
 
 // Errors
@@ -130,7 +130,7 @@ export type { Failure, FailureName } from './messages/errors.js';
 export { writeJsonInParts, writeJsonResultInParts } from './json/parts.js';
 export { JsonError } from './json/parse.js';
 export { readJson, readJsonMessages, readJsonResult } from './json/read.js';
-export { ValueEnd } from './json/value-end.js';
+export { JsonValueScanner } from './json/value-end.js';
 export type { JsonMessages } from './json/read.js';
 export {
   httpStatusOf,
@@ -145,8 +145,32 @@ export { DatabaseError } from './database/layout.js';
 export { DatabaseFile } from './database/write.js';
 export type { DatabaseContent } from './database/write.js';
 export { DatabaseReader, declaredDatabaseSize } from './database/read.js';
-export { RevisionError, historyHashOf, summaryOf } from './database/figures.js';
+export { RevisionError, hashHistory, summarizeDatabase } from './database/figures.js';
 export type { HistoryHash, Summary } from './database/figures.js';
 export type { DatabaseReaderOptions } from './database/read.js';
-export { memberText } from './database/records.js';
+export { formatMemberJson } from './database/records.js';
 export type { Progress, StoredLease, StoredMember, StoredRevision } from './database/records.js';
+
+// Deprecated aliases for names that earlier releases exported.
+export {
+  /** @deprecated Use `readDelimitedFields`. */
+  readDelimitedFields as partsOf,
+} from './wire/reader.js';
+export {
+  /** @deprecated Use `rpcsByGatewayPath`. */
+  rpcsByGatewayPath as rpcOfGatewayPath,
+} from './messages/rpcs.js';
+export {
+  /** @deprecated Use `JsonValueScanner`. */
+  JsonValueScanner as ValueEnd,
+} from './json/value-end.js';
+export {
+  /** @deprecated Use `hashHistory`. */
+  hashHistory as historyHashOf,
+  /** @deprecated Use `summarizeDatabase`. */
+  summarizeDatabase as summaryOf,
+} from './database/figures.js';
+export {
+  /** @deprecated Use `formatMemberJson`. */
+  formatMemberJson as memberText,
+} from './database/records.js';

@@ -1,12 +1,18 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { tellNotTested } from '@corral/kit/testing';
+import { reportNotTested } from '@corral/kit/testing';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { DatabaseContent, StoredRevision } from '../src/index.js';
-import { DatabaseFile, DatabaseReader, historyHashOf, rpcs, summaryOf } from '../src/index.js';
-import { RealEtcd, etcdctl, noEtcd } from './support/etcd.js';
+import {
+  DatabaseFile,
+  DatabaseReader,
+  hashHistory,
+  rpcs,
+  summarizeDatabase,
+} from '../src/index.js';
+import { RealEtcd, etcdctl, etcdMissingReason } from './support/etcd.js';
 
 let dir: string;
 beforeAll(() => void (dir = mkdtempSync(join(tmpdir(), 'etcd3-database-'))));
@@ -94,10 +100,10 @@ describe('a written database', () => {
     const revisions = [2, 3, 4].map((number) => storedRevision(number, 'x'));
     using reader = new DatabaseReader(writeDatabase({ revisions: () => revisions }));
 
-    expect(historyHashOf(reader)).toMatchObject({ revision: 4, compactRevision: -1 });
-    expect(historyHashOf(reader, 4)).toEqual(historyHashOf(reader));
-    expect(historyHashOf(reader, 3).hash).not.toBe(historyHashOf(reader).hash);
-    expect(() => historyHashOf(reader, 5)).toThrow(
+    expect(hashHistory(reader)).toMatchObject({ revision: 4, compactRevision: -1 });
+    expect(hashHistory(reader, 4)).toEqual(hashHistory(reader));
+    expect(hashHistory(reader, 3).hash).not.toBe(hashHistory(reader).hash);
+    expect(() => hashHistory(reader, 5)).toThrow(
       expect.objectContaining({ code: 'E_REVISION' }) as Error,
     );
   });
@@ -129,8 +135,8 @@ it('reports the bumped revision of a database that was restored with --bump-revi
   using reader = new DatabaseReader(path);
 
   expect([...reader.pairs('key')].at(-1)?.value).toHaveLength(0);
-  expect(summaryOf(reader).revision).toBe(1003);
-  expect(historyHashOf(reader).revision).toBe(1003);
+  expect(summarizeDatabase(reader).revision).toBe(1003);
+  expect(hashHistory(reader).revision).toBe(1003);
 });
 
 describe('a damaged database', () => {
@@ -180,9 +186,10 @@ describe('a damaged database', () => {
   });
 });
 
-if (noEtcd !== undefined) tellNotTested(`databases are not checked against a real etcd: ${noEtcd}`);
+if (etcdMissingReason !== undefined)
+  reportNotTested(`databases are not checked against a real etcd: ${etcdMissingReason}`);
 
-describe.skipIf(noEtcd !== undefined)('a real etcd', () => {
+describe.skipIf(etcdMissingReason !== undefined)('a real etcd', () => {
   it('restores a database that was read from its snapshot and written again', async () => {
     const saved = join(dir, 'saved.db');
     const restored = join(dir, 'restored');
@@ -223,7 +230,7 @@ describe.skipIf(noEtcd !== undefined)('a real etcd', () => {
       hash = JSON.parse(etcdctl('--endpoints', etcd.url, 'endpoint', 'hashkv', '-w', 'json'));
     }
     using savedReader = new DatabaseReader(saved);
-    const { hash: computedHash, compactRevision } = historyHashOf(savedReader);
+    const { hash: computedHash, compactRevision } = hashHistory(savedReader);
     const expectedHash = { hash: computedHash, compact_revision: compactRevision };
     expect(hash).toMatchObject([{ HashKV: expectedHash }]);
     const content = readDatabase(saved);
@@ -238,7 +245,7 @@ describe.skipIf(noEtcd !== undefined)('a real etcd', () => {
     const written = writeDatabase({ ...content, revisions: () => content.revisions });
     const status = JSON.parse(etcdctl('snapshot', 'status', written, '-w', 'json')) as unknown;
     using reader = new DatabaseReader(written);
-    const { revision: latestRevision, totalKeys: totalKey, ...summary } = summaryOf(reader);
+    const { revision: latestRevision, totalKeys: totalKey, ...summary } = summarizeDatabase(reader);
     expect(latestRevision).toBe(8);
     expect(summary.liveKeys).toBe(3);
     expect(status).toEqual({

@@ -23,13 +23,13 @@ import {
   writeJsonStreamFailure,
 } from '../src/index.js';
 import type { MessageType } from '../src/index.js';
-import { messageOf } from './support/arbitrary.js';
+import { arbitraryMessage } from './support/arbitrary.js';
 import { messageTypes } from './support/message-types.js';
 
 describe.each(messageTypes)('$name', (type) => {
   it('round-trips through JSON, as a whole and in chunks', () => {
     const inputs = fc.tuple(
-      fc.array(messageOf(type), { maxLength: 3 }),
+      fc.array(arbitraryMessage(type), { maxLength: 3 }),
       fc.integer({ min: 1, max: 50 }),
     );
     fc.assert(

@@ -3,9 +3,9 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { keyValue, rangeResponse, txnResponse, writeJson, writeJsonInParts } from '../src/index.js';
 import type { LongMessage, MessageType } from '../src/index.js';
-import { jsonInParts } from '../src/json/parts.js';
-import { inParts } from '../src/wire/parts.js';
-import { messageOf } from './support/arbitrary.js';
+import { jsonChunks } from '../src/json/parts.js';
+import { encodeInParts } from '../src/wire/parts.js';
+import { arbitraryMessage } from './support/arbitrary.js';
 import { messageTypes } from './support/message-types.js';
 
 /** Runs the measuring generator to completion. */
@@ -31,20 +31,20 @@ const kvs = Array.from({ length: 30_000 }, (_, index) => {
 
 describe.each(messageTypes)('$name', (type) => {
   it('encodes to the same JSON with any part size', () => {
-    const inputs = fc.tuple(messageOf(type), fc.integer({ min: 1, max: 300 }));
+    const inputs = fc.tuple(arbitraryMessage(type), fc.integer({ min: 1, max: 300 }));
     fc.assert(
       fc.property(inputs, ([message, length]) => {
-        const parts = [...jsonInParts(type, message, length)];
+        const parts = [...jsonChunks(type, message, length)];
         expect(parts.join('')).toBe(writeJson(type, message));
       }),
     );
   });
 
   it('encodes to the same bytes with any part size', () => {
-    const inputs = fc.tuple(messageOf(type), fc.integer({ min: 1, max: 300 }));
+    const inputs = fc.tuple(arbitraryMessage(type), fc.integer({ min: 1, max: 300 }));
     fc.assert(
       fc.property(inputs, ([message, partBytes]) => {
-        const parts = readParts(finishMeasuring(inParts(type, message, partBytes)));
+        const parts = readParts(finishMeasuring(encodeInParts(type, message, partBytes)));
         expect(Buffer.concat(parts)).toEqual(type.encode(message));
       }),
     );

@@ -1,16 +1,17 @@
 // Checks the codecs against a real etcd, which must read Corral's requests and send responses that
 // round-trip.
 import fc from 'fast-check';
-import { tellNotTested } from '@corral/kit/testing';
+import { reportNotTested } from '@corral/kit/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { MessageType, Rpc, Sparse, WireError } from '../src/index.js';
 import { rangeRequest, readJson, rpcs, writeJson } from '../src/index.js';
-import { messageOf } from './support/arbitrary.js';
-import { RealEtcd, noEtcd } from './support/etcd.js';
+import { arbitraryMessage } from './support/arbitrary.js';
+import { RealEtcd, etcdMissingReason } from './support/etcd.js';
 
-if (noEtcd !== undefined) tellNotTested(`messages are not compared with a real etcd: ${noEtcd}`);
+if (etcdMissingReason !== undefined)
+  reportNotTested(`messages are not compared with a real etcd: ${etcdMissingReason}`);
 
-describe.skipIf(noEtcd !== undefined)('a real etcd', () => {
+describe.skipIf(etcdMissingReason !== undefined)('a real etcd', () => {
   let etcd: RealEtcd;
   beforeAll(async () => (etcd = await RealEtcd.start()));
   afterAll(() => etcd[Symbol.asyncDispose]());
@@ -74,7 +75,7 @@ describe.skipIf(noEtcd !== undefined)('a real etcd', () => {
   it('responds to arbitrary ranges identically over gRPC and JSON', async () => {
     for (const key of ['k1', 'k2', 'k3'])
       await expectSameResponse(rpcs.put, { key, value: `${key}\u0080` });
-    const requests = messageOf(rangeRequest).map((request) => ({
+    const requests = arbitraryMessage(rangeRequest).map((request) => ({
       ...request,
       key: 'k',
       rangeEnd: 'l',

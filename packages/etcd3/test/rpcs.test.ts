@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
-import { failures, rpcOfGatewayPath, rpcs } from '../src/index.js';
+import { failures, rpcsByGatewayPath, rpcs } from '../src/index.js';
 
 it('maps gateway paths under /v3 and /v3beta to their calls', () => {
-  expect(rpcOfGatewayPath.get('/v3/kv/range')).toBe('range');
-  expect(rpcOfGatewayPath.get('/v3beta/kv/lease/revoke')).toBe('leaseRevoke');
-  expect(rpcOfGatewayPath.get('/v3alpha/kv/range')).toBeUndefined();
+  expect(rpcsByGatewayPath.get('/v3/kv/range')).toBe('range');
+  expect(rpcsByGatewayPath.get('/v3beta/kv/lease/revoke')).toBe('leaseRevoke');
+  expect(rpcsByGatewayPath.get('/v3alpha/kv/range')).toBeUndefined();
   expect(rpcs.hashKv.path).toBe('/etcdserverpb.Maintenance/HashKV');
 });
 

@@ -17,7 +17,7 @@ import {
   watchResponse,
 } from '../src/index.js';
 import type { Sparse } from '../src/index.js';
-import { messageOf } from './support/arbitrary.js';
+import { arbitraryMessage } from './support/arbitrary.js';
 import { messageTypes } from './support/message-types.js';
 
 function hex(text: string): Buffer {
@@ -27,7 +27,7 @@ function hex(text: string): Buffer {
 describe.each(messageTypes)('$name', (type) => {
   it('round-trips through protobuf', () => {
     fc.assert(
-      fc.property(messageOf(type), (message) => {
+      fc.property(arbitraryMessage(type), (message) => {
         expect(type.decode(type.encode(message))).toEqual(message);
       }),
     );

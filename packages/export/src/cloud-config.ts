@@ -1,6 +1,6 @@
 // The cloud-configs of a cluster for machines that apply them: the files of its user, with the store as a
 // container in a unit of their own, since machines of today have no etcd2. Pure.
-import { quotedWord, shellWord } from '@corral/kit';
+import { quoteUnitFileWord, shellQuote } from '@corral/kit';
 import { Scalar, YAMLMap, YAMLSeq, isMap, isSeq, parseAllDocuments } from 'yaml';
 import { copyKeysUsage, omitData } from './etcd-keys.js';
 import type { ExportedCluster, ExportedNode, Omission, Writer } from './exported-cluster.js';
@@ -185,7 +185,9 @@ function addContent(unit: YAMLMap, content: string): boolean {
 
 /** Behind the others, as on the nodes of the cluster: it wins over the section etcd2. */
 function addDropIn(unit: YAMLMap, settings: readonly (readonly [string, string])[]): void {
-  const lines = settings.map(([name, value]) => `Environment=${quotedWord(`${name}=${value}`)}\n`);
+  const lines = settings.map(
+    ([name, value]) => `Environment=${quoteUnitFileWord(`${name}=${value}`)}\n`,
+  );
   const dropIn = new YAMLMap<string>();
   dropIn.set('name', '99-corral.conf');
   dropIn.set('content', blockOf(`[Service]\n${lines.join('')}`));
@@ -258,5 +260,5 @@ RestartSec=10
 
 /** systemd reads `%` and `$` in a command. */
 function unitWord(text: string): string {
-  return shellWord(text).replaceAll('%', '%%').replaceAll('$', '$$$$');
+  return shellQuote(text).replaceAll('%', '%%').replaceAll('$', '$$$$');
 }

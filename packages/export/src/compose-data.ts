@@ -1,5 +1,5 @@
 // How the members of a file for Docker Compose come to their data: as a mount, or by commands for people. Pure.
-import { shellWord } from '@corral/kit';
+import { shellQuote } from '@corral/kit';
 import { serviceName, value } from './compose-text.js';
 import type { ExportedCluster, ExportedNode } from './exported-cluster.js';
 import { dataToMount, initialDataFolder, keepFolder, restoreCommand } from './initial-data.js';
@@ -21,7 +21,7 @@ export function dataUsage(cluster: ExportedCluster, command: string): readonly s
     return ['', `The members start with the data in ${mounted}.`, keepFolder];
   }
   if (data.hasSnapshot !== true) return [];
-  const folder = shellWord(data.folder.replace(/^\.\//, ''));
+  const folder = shellQuote(data.folder.replace(/^\.\//, ''));
   const from = data.folder.startsWith('/') ? folder : `"$PWD"/${folder}`;
   const restores = membersOf(cluster).map((node) => {
     const run = `${command} run --rm --no-deps -v ${from}:${initialDataFolder}:ro ${serviceName(node)}`;

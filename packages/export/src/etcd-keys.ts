@@ -1,6 +1,6 @@
 // How exported keys come into members of a real etcd that run already, as commands for people. Each part begins
 // with an empty line. Pure.
-import { shellWord } from '@corral/kit';
+import { shellQuote } from '@corral/kit';
 import type { ExportedCluster, Omission } from './exported-cluster.js';
 import { importCommand } from './initial-data.js';
 
@@ -26,7 +26,7 @@ export function copyKeysUsage(cluster: ExportedCluster, endpoint: string): reado
   const mirrored = [
     '',
     `Once the members are running, copy the v3 keys from "${name}", which must also be running${certificateHint(endpoint, flags)}:`,
-    `(eval "$(corral env -n ${shellWord(name)} --api v3)"; etcdctl make-mirror ${endpoint})`,
+    `(eval "$(corral env -n ${shellQuote(name)} --api v3)"; etcdctl make-mirror ${endpoint})`,
     'It prints the number of copied keys every 30 seconds. Press Ctrl-C when the number stops growing.',
   ];
   return [...(data?.hasSnapshot === true ? mirrored : []), ...importUsage(cluster, endpoint)];

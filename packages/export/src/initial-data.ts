@@ -1,6 +1,6 @@
 // How the members of a new cluster come to the data that were exported with it. Corral's store begins with them
 // by itself; a real etcd needs its own `etcdctl snapshot restore` before, and keys of the v2 API afterwards.
-import { shellWord } from '@corral/kit';
+import { shellQuote } from '@corral/kit';
 import type { ExportedCluster, ExportedStore } from './exported-cluster.js';
 
 /** Where members of Corral's store find them. */
@@ -21,7 +21,7 @@ export const dataOnMachine = ({ token }: ExportedCluster): string =>
 
 /** For people: the data have to be on each machine before its member starts. */
 export function copyCommand(cluster: ExportedCluster, folder: string): string {
-  return `scp -r ${shellWord(folder)} MACHINE:${dataOnMachine(cluster)}`;
+  return `scp -r ${shellQuote(folder)} MACHINE:${dataOnMachine(cluster)}`;
 }
 
 export type RestoreSettings = {
@@ -53,7 +53,7 @@ export function restoreCommand(
     '--initial-advertise-peer-urls',
     peerUrl,
   ];
-  return words.map(shellWord).join(' ');
+  return words.map(shellQuote).join(' ');
 }
 
 /** From etcd 3.6 on, which has no v2 API, `etcdctl` restores nothing. */
@@ -65,5 +65,5 @@ export function importCommand({ data }: ExportedCluster, endpoint: string): stri
   const hidden = data.v2Keys.hidden.flatMap((key) => ['--hidden', key]);
   const file = ['--snap', `${data.folder}/v2-keys.json`];
   const words = ['--no-sync', '--endpoints', endpoint, 'import', ...file, ...hidden];
-  return `etcdctl ${words.map(shellWord).join(' ')}`;
+  return `etcdctl ${words.map(shellQuote).join(' ')}`;
 }

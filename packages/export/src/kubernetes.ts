@@ -1,6 +1,6 @@
 // A cluster as objects of Kubernetes: a StatefulSet of members, the services that lead to them, and the
 // budget that keeps their quorum.
-import { shellWord } from '@corral/kit';
+import { shellQuote } from '@corral/kit';
 import { copyKeysUsage, omitData } from './etcd-keys.js';
 import type { ExportedCluster, ExportedNode, Omission, Writer } from './exported-cluster.js';
 import { heading } from './heading.js';
@@ -133,7 +133,7 @@ function dataUsage(cluster: ExportedCluster, name: string): readonly string[] {
     `The members start with the data in ${folder}, and each waits until it has a copy. When`,
     `"kubectl get pods -l app=${name}" shows Init:0/1 for all of them, run:`,
     `for pod in ${pods.join(' ')}; do`,
-    `  kubectl cp ${shellWord(folder)} $pod:${volumeFolder}/copy -c initial-data &&`,
+    `  kubectl cp ${shellQuote(folder)} $pod:${volumeFolder}/copy -c initial-data &&`,
     `  kubectl exec $pod -c initial-data -- mv ${volumeFolder}/copy ${volumeFolder}/initial-data`,
     'done',
     '',
@@ -145,7 +145,7 @@ const hostOfPod = (name: string, number: number): string => `${name}-${number}.$
 /** Pods do not start without their certificates. */
 function secretUsage(cluster: ExportedCluster, name: string): readonly string[] {
   const given = [...tlsNames(cluster)].map(
-    ([path, file]) => `  --from-file=${shellWord(`${file}=${path}`)}`,
+    ([path, file]) => `  --from-file=${shellQuote(`${file}=${path}`)}`,
   );
   if (given.length === 0) return [];
   const pods = membersOf(cluster).map((_, i) => hostOfPod(name, i));

@@ -1,7 +1,7 @@
 // A cluster for Docker Swarm: each member is a service of its own, which a label pins to the machine that has
 // its volume. Services find each other by name on an overlay network. Swarm names a container to the others as
 // soon as it is healthy, so health must not wait for a quorum. Pure.
-import { shellWord } from '@corral/kit';
+import { shellQuote } from '@corral/kit';
 import { dataMount, restoreMember } from './compose-data.js';
 import {
   list,
@@ -126,7 +126,7 @@ function copyData(cluster: ExportedCluster): readonly string[] {
   if (store.kind === 'corral') return [...copy, keepFolder];
   const restores = membersOf(cluster).map((node) => {
     const volume = `${volumeName(cluster, node)}:${volumeFolder}`;
-    const run = `docker run --rm -v ${volume} -v ${onMachine}:${initialDataFolder}:ro ${shellWord(store.image)}`;
+    const run = `docker run --rm -v ${volume} -v ${onMachine}:${initialDataFolder}:ro ${shellQuote(store.image)}`;
     return `  ${run} ${restoreMember(cluster, node)}`;
   });
   return [

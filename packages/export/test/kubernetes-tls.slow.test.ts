@@ -6,8 +6,8 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { checkServerIdentity } from 'node:tls';
-import { findTool, systemFolders } from '@corral/kit';
-import { makeAuthority, opensslFound, tellNotTested } from '@corral/kit/testing';
+import { findTool, systemBinDirs } from '@corral/kit';
+import { createTestAuthority, hasOpenssl, reportNotTested } from '@corral/kit/testing';
 import { expect, it, onTestFinished } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { kubernetes } from '../src/kubernetes.js';
@@ -30,7 +30,7 @@ function certified() {
     .split(' ')
     .map((name) => `DNS:${name}`)
     .join(',');
-  const authority = makeAuthority(folder);
+  const authority = createTestAuthority(folder);
   return { folder, text, ca: authority.cert, pair: authority.issue('pod', { san }) };
 }
 
@@ -47,7 +47,7 @@ function environmentOf(text: string): Readonly<Record<string, string>> {
 
 const hosts = ['try-0', 'try-1', 'try-2'].map((pod) => `${pod}.try-peers`);
 
-it.runIf(opensslFound)('Node takes the certificate for each member and for the service', () => {
+it.runIf(hasOpenssl)('Node takes the certificate for each member and for the service', () => {
   const { text, pair } = certified();
   const certificate = new X509Certificate(readFileSync(pair.cert)).toLegacyObject();
 
@@ -74,12 +74,12 @@ until etcdctl --endpoints https://try-1.try-peers:2379 --cacert "$1/ca.crt" --ce
 `;
 const tools = ['etcd', 'etcdctl', 'ip', 'unshare'];
 // Ours are first on the PATH of npm.
-const environment = { PATH: [...systemFolders, dirname(process.execPath)].join(':') };
+const environment = { PATH: [...systemBinDirs, dirname(process.execPath)].join(':') };
 const mayUnshare = spawnSync('unshare', ['-Urmn', 'true']).status === 0;
 const missing = tools.filter((name) => findTool(name, environment) === undefined);
-const isReady = missing.length === 0 && mayUnshare && opensslFound;
+const isReady = missing.length === 0 && mayUnshare && hasOpenssl;
 if (!isReady) {
-  tellNotTested(
+  reportNotTested(
     'certificates for Kubernetes are not tried with a real etcd: it or name spaces lack',
   );
 }

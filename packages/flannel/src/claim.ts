@@ -5,24 +5,24 @@ import type { Clock, Logger, Prng } from '@corral/kit';
 import { FlannelError } from './errors.js';
 import { leaseSeconds } from './lease-registry.js';
 import type { LeaseRegistry } from './lease-registry.js';
-import { leaseText } from './lease.js';
-import type { Holder, Lease } from './lease.js';
-import { isOffered } from './network-config.js';
+import { formatLeaseValue } from './lease.js';
+import type { LeaseHolder, Lease } from './lease.js';
+import { isAllocatable } from './network-config.js';
 import type { NetworkConfig } from './network-config.js';
-import { formatSubnet, overlap, sizeOf } from './subnet.js';
+import { formatSubnet, overlap, subnetSize } from './subnet.js';
 import type { Subnet } from './subnet.js';
 
 export type ClaimOptions = {
   readonly registry: LeaseRegistry;
   readonly config: NetworkConfig;
-  readonly holder: Holder;
+  readonly holder: LeaseHolder;
   readonly clock: Clock;
   readonly prng: Prng;
   readonly logger: Logger;
   readonly signal?: AbortSignal;
 };
 
-export type Claimed = {
+export type ClaimResult = {
   readonly subnet: Subnet;
   /** The leases as they were read before the claim. */
   readonly leases: readonly Lease[];
@@ -39,7 +39,7 @@ const livenessTimeoutMs = 5_000;
  * that is free. Throws a `FlannelError` (E_OUT_OF_SUBNETS, E_LOST_RACES or E_ADDRESS_IN_USE), or
  * the store's error.
  */
-export async function claimSubnet(options: ClaimOptions, preferred?: Subnet): Promise<Claimed> {
+export async function claimSubnet(options: ClaimOptions, preferred?: Subnet): Promise<ClaimResult> {
   for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
     const { leases, index } = await options.registry.read();
     const subnet = await tryToClaim(options, leases, preferred);
@@ -75,14 +75,14 @@ async function tryToClaim(
     return undefined;
   }
   if (current === undefined) return createLease(options, leases, preferred);
-  const text = leaseText(holder);
+  const text = formatLeaseValue(holder);
   const needsRenewal = current.ttlSeconds !== undefined && current.ttlSeconds < leaseSeconds / 2;
   if (current.text === text && !needsRenewal) return current.subnet;
   return (await registry.replace(current, text))?.subnet;
 }
 
 /** If either side has no node ID, the address alone identifies the owner of a lease. */
-function belongsToOtherNode({ holder: leaseHolder }: Lease, self: Holder): boolean {
+function belongsToOtherNode({ holder: leaseHolder }: Lease, self: LeaseHolder): boolean {
   return (
     leaseHolder?.nodeId !== undefined &&
     self.nodeId !== undefined &&
@@ -95,7 +95,7 @@ function selectLease(
   localLeases: readonly Lease[],
   preferred: Subnet | undefined,
 ): Lease | undefined {
-  const usable = localLeases.filter(({ subnet }) => isOffered(config, subnet));
+  const usable = localLeases.filter(({ subnet }) => isAllocatable(config, subnet));
   const preferredLease = usable.find(({ subnet }) => subnet.first === preferred?.first);
   return preferredLease ?? usable.find((lease) => lease.ttlSeconds === undefined) ?? usable[0];
 }
@@ -109,10 +109,10 @@ async function createLease(
   const isFree = (subnet: Subnet): boolean => !taken.some((other) => overlap(other, subnet));
   const free = freeSubnets(config, taken);
   const canReusePreferred =
-    preferred !== undefined && isOffered(config, preferred) && isFree(preferred);
+    preferred !== undefined && isAllocatable(config, preferred) && isFree(preferred);
   const subnet = canReusePreferred ? preferred : free[prng.below(free.length)];
   if (subnet === undefined) throw new FlannelError('E_OUT_OF_SUBNETS', 'out of subnets');
-  return (await registry.create(subnet, leaseText(holder))) ? subnet : undefined;
+  return (await registry.create(subnet, formatLeaseValue(holder))) ? subnet : undefined;
 }
 
 /**
@@ -133,7 +133,7 @@ async function challengeRival(
   const challenged = await registry.replace(rival, challengeText, rival.ttlSeconds);
   if (challenged === undefined) return;
   await clock.sleep(livenessTimeoutMs, { signal });
-  if ((await registry.replace(challenged, leaseText(holder))) !== undefined) return;
+  if ((await registry.replace(challenged, formatLeaseValue(holder))) !== undefined) return;
   if (current?.ttlSeconds !== undefined) await registry.remove(current);
   const rivalDescription = `node ${nodeId}, which has the subnet ${subnet}`;
   throw new FlannelError(
@@ -148,7 +148,7 @@ const candidatesMax = 100;
 /** Returns the first free subnets, which overlap none of `taken`. The taken subnets may have any prefix length. */
 export function freeSubnets(config: NetworkConfig, taken: readonly Subnet[]): readonly Subnet[] {
   const { subnetLength: length, subnetMin, subnetMax } = config;
-  const size = sizeOf(length);
+  const size = subnetSize(length);
   const free: Subnet[] = [];
   let next = subnetMin;
   const collectUpTo = (end: number): void => {
@@ -158,7 +158,7 @@ export function freeSubnets(config: NetworkConfig, taken: readonly Subnet[]): re
   };
   for (const subnet of [...taken].sort((a, b) => a.first - b.first)) {
     collectUpTo(subnet.first);
-    const end = subnet.first + sizeOf(subnet.length);
+    const end = subnet.first + subnetSize(subnet.length);
     if (end > next) next = subnetMin + Math.ceil((end - subnetMin) / size) * size;
   }
   collectUpTo(subnetMax + size);

@@ -3,7 +3,7 @@
 import { bridgeAddress } from './subnet-file.js';
 import type { SubnetSettings } from './subnet-file.js';
 
-export type DockerOptionsForm = {
+export type DockerOptionsFormat = {
   /** Writes one variable per option. */
   readonly single: boolean;
   /** Writes one variable with all options. `before` is its existing value, which is kept as a prefix. */
@@ -12,7 +12,7 @@ export type DockerOptionsForm = {
 };
 
 /** Returns the lines of a systemd EnvironmentFile. */
-export function dockerOptions(settings: SubnetSettings, format: DockerOptionsForm): string {
+export function dockerOptions(settings: SubnetSettings, format: DockerOptionsFormat): string {
   // Only one of flannel and Docker may masquerade.
   const ipMasq = `--ip-masq=${!settings.ipMasq}`;
   const options = [
@@ -31,7 +31,7 @@ export function dockerOptions(settings: SubnetSettings, format: DockerOptionsFor
 }
 
 function combinedLine(
-  { combined }: DockerOptionsForm,
+  { combined }: DockerOptionsFormat,
   options: readonly (string | undefined)[],
 ): string {
   if (combined === undefined) return '';

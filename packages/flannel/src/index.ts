@@ -7,17 +7,37 @@ export { formatSubnet, parseSubnet } from './subnet.js';
 export type { Subnet } from './subnet.js';
 // Leases
 export { LeaseRegistry, defaultPrefix } from './lease-registry.js';
-export type { Holder, Lease } from './lease.js';
+export type { LeaseHolder, Lease } from './lease.js';
 export { claimSubnet } from './claim.js';
-export type { ClaimOptions, Claimed } from './claim.js';
-export { LeaseKeeper } from './lease-keeper.js';
-export type { LeaseKeeperOptions } from './lease-keeper.js';
+export type { ClaimOptions, ClaimResult } from './claim.js';
+export { LeaseManager } from './lease-keeper.js';
+export type { LeaseManagerOptions } from './lease-keeper.js';
 export type { LeaseChanges } from './lease-changes.js';
 // Settings for containers
 export { parseSubnetFile, subnetFileText } from './subnet-file.js';
 export type { SubnetSettings } from './subnet-file.js';
 export { dockerOptions } from './docker-options.js';
-export type { DockerOptionsForm } from './docker-options.js';
+export type { DockerOptionsFormat } from './docker-options.js';
 // Errors
 export { FlannelError } from './errors.js';
 export type { FlannelErrorCode } from './errors.js';
+
+// Deprecated aliases for names that earlier releases exported.
+export type {
+  /** @deprecated Use `LeaseHolder`. */
+  LeaseHolder as Holder,
+} from './lease.js';
+export type {
+  /** @deprecated Use `ClaimResult`. */
+  ClaimResult as Claimed,
+} from './claim.js';
+export {
+  /** @deprecated Use `LeaseManager`. */
+  LeaseManager as LeaseKeeper,
+  /** @deprecated Use `LeaseManagerOptions`. */
+  type LeaseManagerOptions as LeaseKeeperOptions,
+} from './lease-keeper.js';
+export type {
+  /** @deprecated Use `DockerOptionsFormat`. */
+  DockerOptionsFormat as DockerOptionsForm,
+} from './docker-options.js';

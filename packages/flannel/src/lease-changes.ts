@@ -8,7 +8,7 @@ export type LeaseChanges = {
   readonly removed: readonly Lease[];
 };
 
-export function leaseChanges(before: readonly Lease[], after: readonly Lease[]): LeaseChanges {
+export function diffLeases(before: readonly Lease[], after: readonly Lease[]): LeaseChanges {
   const oldByName = indexByName(before);
   const newByName = indexByName(after);
   return {

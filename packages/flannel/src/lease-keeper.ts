@@ -1,17 +1,17 @@
 // Maintains a node's subnet lease while it runs, and reports the leases of other nodes. It rereads
 // all leases shortly after a change, and once a minute in case a watch hangs on a broken
 // connection.
-import { Rounds, errorMessage, silentLogger } from '@corral/kit';
+import { PeriodicTask, errorMessage, silentLogger } from '@corral/kit';
 import { claimSubnet } from './claim.js';
-import type { ClaimOptions, Claimed } from './claim.js';
+import type { ClaimOptions, ClaimResult } from './claim.js';
 import { FlannelError } from './errors.js';
-import { leaseChanges } from './lease-changes.js';
+import { diffLeases } from './lease-changes.js';
 import type { LeaseChanges } from './lease-changes.js';
 import type { Lease } from './lease.js';
 import { formatSubnet, overlap } from './subnet.js';
 import type { Subnet } from './subnet.js';
 
-export type LeaseKeeperOptions = Omit<ClaimOptions, 'signal'> & {
+export type LeaseManagerOptions = Omit<ClaimOptions, 'signal'> & {
   /** The node's subnet from before this start, which it gets again if possible. */
   readonly previous?: Subnet | undefined;
   /** Called when the node acquires a subnet, and whenever that changes. If it throws, it is called again. */
@@ -20,19 +20,19 @@ export type LeaseKeeperOptions = Omit<ClaimOptions, 'signal'> & {
   readonly onChanges?: (changes: LeaseChanges) => void;
 };
 
-export class LeaseKeeper {
-  readonly #options: LeaseKeeperOptions;
+export class LeaseManager {
+  readonly #options: LeaseManagerOptions;
   readonly #closing = new AbortController();
-  readonly #rounds: Rounds;
+  readonly #rounds: PeriodicTask;
   #watching = new AbortController();
   #subnet: Subnet | undefined;
   #otherLeases: readonly Lease[] = [];
   /** The last problem that was logged. Cleared by the next successful round. */
   #lastProblem: string | undefined;
 
-  constructor(options: LeaseKeeperOptions) {
+  constructor(options: LeaseManagerOptions) {
     this.#options = options;
-    this.#rounds = new Rounds({
+    this.#rounds = new PeriodicTask({
       clock: options.clock,
       periodMs: 60_000,
       retryMs: 1_000,
@@ -80,7 +80,7 @@ export class LeaseKeeper {
     this.#lastProblem = problem;
   }
 
-  #notify({ subnet, leases }: Claimed): void {
+  #notify({ subnet, leases }: ClaimResult): void {
     const { logger, onSubnet, onChanges } = this.#options;
     this.#lastProblem = undefined;
     const previousSubnet = this.#subnet;
@@ -92,7 +92,7 @@ export class LeaseKeeper {
       else logger.warn('lost the subnet and acquired another', fields);
     }
     const otherLeases = leases.filter((lease) => !overlap(lease.subnet, subnet));
-    const changes = leaseChanges(this.#otherLeases, otherLeases);
+    const changes = diffLeases(this.#otherLeases, otherLeases);
     this.#otherLeases = otherLeases;
     for (const lease of changes.added.filter(({ holder }) => holder === undefined)) {
       logger.warn('cannot read a lease', { subnet: formatSubnet(lease.subnet), text: lease.text });

@@ -2,7 +2,7 @@
 // error.
 import { isEtcdError } from '@corral/etcd-client';
 import type { EtcdClient, KeyResponse } from '@corral/etcd-client';
-import { leaseName, readLease } from './lease.js';
+import { leaseName, parseLease } from './lease.js';
 import type { Lease } from './lease.js';
 import type { Subnet } from './subnet.js';
 
@@ -49,7 +49,7 @@ export class LeaseRegistry {
     try {
       const options = { recursive: true, quorum: true };
       const { node, etcdIndex } = await this.#etcd.keys.get(this.#subnetsKey, options);
-      const leases = node.nodes.map(readLease).filter((lease) => lease !== undefined);
+      const leases = node.nodes.map(parseLease).filter((lease) => lease !== undefined);
       return { leases, index: etcdIndex };
     } catch (error) {
       if (isEtcdError(error, keyNotFound)) return { leases: [], index: error.index };
@@ -73,7 +73,7 @@ export class LeaseRegistry {
     const options = { prevIndex: lease.modifiedIndex, ttl };
     const write = this.#etcd.keys.set(this.#leaseKey(lease.subnet), text, options);
     const response = await ignoreErrorCodes([keyNotFound, compareFailed], write);
-    return response === undefined ? undefined : readLease(response.node);
+    return response === undefined ? undefined : parseLease(response.node);
   }
 
   /** Does nothing if the lease changed after it was read. */

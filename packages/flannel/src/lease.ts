@@ -1,22 +1,22 @@
 // The format of leases in etcd. A key's name is the subnet, and its value identifies the holder. Pure.
 import type { EtcdNode } from '@corral/etcd-client';
-import { formatAddress, parseAddress, startOfBlock } from './subnet.js';
+import { formatAddress, parseAddress, networkAddress } from './subnet.js';
 import type { Subnet } from './subnet.js';
 
-export type Holder = {
+export type LeaseHolder = {
   readonly publicIp: string;
   /** CoreOS's flannel writes no node ID, and identifies nodes by address alone. */
   readonly nodeId?: string | undefined;
-  readonly backend?: BackendNote | undefined;
+  readonly backend?: BackendInfo | undefined;
 };
 
 /** The data that other nodes need to send packets to this one. Absent for flannel's alloc and udp backends. */
-export type BackendNote = { readonly type: string; readonly data?: unknown };
+export type BackendInfo = { readonly type: string; readonly data?: unknown };
 
 export type Lease = {
   readonly subnet: Subnet;
   /** Undefined if the value cannot be parsed. The subnet still counts as taken. */
-  readonly holder: Holder | undefined;
+  readonly holder: LeaseHolder | undefined;
   /** The raw value, including all backend data. */
   readonly text: string;
   /** Undefined for a reservation, which does not expire. */
@@ -26,7 +26,7 @@ export type Lease = {
 };
 
 /** Formats the value of a lease, with the fields in flannel's order. `NodeID` is Corral's addition. */
-export function leaseText({ publicIp, nodeId, backend }: Holder): string {
+export function formatLeaseValue({ publicIp, nodeId, backend }: LeaseHolder): string {
   const { type, data } = backend ?? {};
   return JSON.stringify({
     PublicIP: publicIp,
@@ -42,13 +42,13 @@ export function leaseName({ first, length }: Subnet): string {
 }
 
 /** Returns undefined if the key is not a lease. */
-export function readLease({ key, value = '', ...node }: EtcdNode): Lease | undefined {
+export function parseLease({ key, value = '', ...node }: EtcdNode): Lease | undefined {
   const [, address = '', digits = ''] = /(\d+\.\d+\.\d+\.\d+)-(\d+)/.exec(key) ?? [];
   const first = parseAddress(address);
   const length = Number(digits);
   if (node.dir || first === undefined || length > 32) return undefined;
   return {
-    subnet: { first: startOfBlock(first, length), length },
+    subnet: { first: networkAddress(first, length), length },
     holder: parseHolder(value),
     text: value,
     ttlSeconds: node.ttl,
@@ -57,7 +57,7 @@ export function readLease({ key, value = '', ...node }: EtcdNode): Lease | undef
   };
 }
 
-function parseHolder(text: string): Holder | undefined {
+function parseHolder(text: string): LeaseHolder | undefined {
   try {
     const fields = JSON.parse(text) as Record<string, unknown>;
     const { PublicIP: publicIp, NodeID: nodeId, BackendType: type, BackendData: data } = fields;

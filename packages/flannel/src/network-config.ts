@@ -1,7 +1,7 @@
 // Parses the network configuration that the operator writes to etcd (flannel 0.5, subnet/config.go).
 import { FlannelError } from './errors.js';
 import { contains, formatAddress, formatSubnet, parseAddress, parseSubnet } from './subnet.js';
-import { sizeOf, startOfBlock } from './subnet.js';
+import { subnetSize, networkAddress } from './subnet.js';
 import type { Subnet } from './subnet.js';
 
 export type NetworkConfig = {
@@ -26,8 +26,8 @@ export function parseNetworkConfig(text: string): NetworkConfig {
   const fields = toFields(parseJson(text), 'the configuration');
   const network = readNetwork(fields);
   const subnetLength = readSubnetLength(fields, network);
-  const size = sizeOf(subnetLength);
-  const lastSubnet = network.first + sizeOf(network.length) - size;
+  const size = subnetSize(subnetLength);
+  const lastSubnet = network.first + subnetSize(network.length) - size;
   // Skip the first subnet by default, because ping mistakes its addresses for broadcast addresses.
   const subnetMin = readBound(fields, 'SubnetMin', network, subnetLength) ?? network.first + size;
   const subnetMax = readBound(fields, 'SubnetMax', network, subnetLength) ?? lastSubnet;
@@ -41,7 +41,7 @@ export function parseNetworkConfig(text: string): NetworkConfig {
 }
 
 /** Whether the configuration allows a node to get this subnet. */
-export function isOffered(config: NetworkConfig, { first, length }: Subnet): boolean {
+export function isAllocatable(config: NetworkConfig, { first, length }: Subnet): boolean {
   return length === config.subnetLength && first >= config.subnetMin && first <= config.subnetMax;
 }
 
@@ -83,7 +83,7 @@ function readBound(
   if (address === undefined)
     throw configError(`${name} is ${JSON.stringify(text)}, but must be an IPv4 address`);
   if (!contains(network, address)) throw configError(`${name} is not in the range of the Network`);
-  if (startOfBlock(address, subnetLength) === address) return address;
+  if (networkAddress(address, subnetLength) === address) return address;
   throw configError(`${name} is not on a SubnetLen boundary: ${formatAddress(address)}`);
 }
 

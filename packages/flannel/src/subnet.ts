@@ -23,24 +23,24 @@ export function parseSubnet(text: string): Subnet | undefined {
   const address = parseAddress(host);
   const length = Number(digits);
   if (address === undefined || length > 32) return undefined;
-  return { first: startOfBlock(address, length), length };
+  return { first: networkAddress(address, length), length };
 }
 
 export function formatSubnet({ first, length }: Subnet): string {
   return `${formatAddress(first)}/${length}`;
 }
 
-export function sizeOf(length: number): number {
+export function subnetSize(length: number): number {
   return 2 ** (32 - length);
 }
 
 /** Returns the network address of the subnet with prefix `length` that contains `address`. */
-export function startOfBlock(address: number, length: number): number {
-  return address - (address % sizeOf(length));
+export function networkAddress(address: number, length: number): number {
+  return address - (address % subnetSize(length));
 }
 
 export function contains({ first, length }: Subnet, address: number): boolean {
-  return startOfBlock(address, length) === first;
+  return networkAddress(address, length) === first;
 }
 
 export function overlap(a: Subnet, b: Subnet): boolean {

@@ -4,7 +4,7 @@ import { claimSubnet } from '../src/claim.js';
 import type { ClaimOptions } from '../src/claim.js';
 import { LeaseRegistry, leaseSeconds } from '../src/lease-registry.js';
 import { formatSubnet, parseSubnet } from '../src/subnet.js';
-import { TestNetwork, atMost, intercepted, useStore } from './support/network.js';
+import { TestNetwork, limitConcurrency, withInterceptor, useStore } from './support/network.js';
 
 const store = useStore();
 
@@ -19,7 +19,7 @@ beforeEach(() => {
 describe('claimSubnet', () => {
   it('gives each node a distinct subnet, even when 200 claim at once', async () => {
     // With this limit, all nodes read the leases before the first one writes.
-    const etcd = intercepted(store(), atMost(8));
+    const etcd = withInterceptor(store(), limitConcurrency(8));
     const registry = new LeaseRegistry({ etcd, prefix: network.prefix });
     const addresses = Array.from({ length: 200 }, (_, i) => `10.0.0.${i + 1}`);
 
@@ -91,7 +91,7 @@ describe('claimSubnet', () => {
   it('makes ten attempts when it loses races, but does not retry a store error', async () => {
     const attemptedKeys: string[] = [];
     const claimWithHook = (beforeSet: (key: string) => Promise<unknown>): Promise<string> => {
-      const etcd = intercepted(store(), async (send, method, key) => {
+      const etcd = withInterceptor(store(), async (send, method, key) => {
         if (method === 'set') {
           attemptedKeys.push(key);
           await beforeSet(key);
@@ -123,7 +123,7 @@ describe('claimSubnet', () => {
     ).rejects.toMatchObject({
       code: 'E_ADDRESS_IN_USE',
     });
-    await network.until(async () => {
+    await network.advanceUntil(async () => {
       expect(await network.values()).toEqual({
         '10.1.7.0-24': '{"PublicIP":"10.0.0.1","NodeID":"a","AskedBy":"b"}',
       });

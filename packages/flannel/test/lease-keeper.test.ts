@@ -3,7 +3,7 @@ import { ClientError, EtcdApiError } from '@corral/etcd-client';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { LeaseRegistry, leaseSeconds } from '../src/lease-registry.js';
 import { parseSubnet } from '../src/subnet.js';
-import { TestNetwork, intercepted, useStore } from './support/network.js';
+import { TestNetwork, withInterceptor, useStore } from './support/network.js';
 
 const store = useStore();
 let network: TestNetwork;
@@ -19,11 +19,11 @@ const prefersSubnet2 = { previous: parseSubnet('10.1.2.0/24') };
 describe('keeping a subnet', () => {
   it('recreates a deleted lease', async () => {
     const { subnets } = network.start(network.node('10.0.0.1'), prefersSubnet1);
-    await network.until(() => expect(subnets).toEqual(['10.1.1.0/24']));
+    await network.advanceUntil(() => expect(subnets).toEqual(['10.1.1.0/24']));
 
     await network.remove('10.1.1.0-24');
 
-    await network.until(async () => {
+    await network.advanceUntil(async () => {
       expect(await network.values()).toEqual({ '10.1.1.0-24': '{"PublicIP":"10.0.0.1"}' });
     });
     expect(subnets).toHaveLength(1);
@@ -31,18 +31,18 @@ describe('keeping a subnet', () => {
 
   it('renews the lease when half of its TTL has passed', async () => {
     const { subnets } = network.start(network.node('10.0.0.1'), prefersSubnet1);
-    await network.until(() => expect(subnets).toHaveLength(1));
+    await network.advanceUntil(() => expect(subnets).toHaveLength(1));
 
     await network.write('10.1.1.0-24', '{"PublicIP":"10.0.0.1"}', leaseSeconds / 2 - 1);
 
-    await network.until(async () => {
+    await network.advanceUntil(async () => {
       expect(await network.ttlOf('10.1.1.0-24')).toBeGreaterThan(leaseSeconds / 2);
     });
   });
 
   it('recreates a lease that expired while the store was unreachable, and logs the outage once', async () => {
     let isDown = false;
-    const etcd = intercepted(store(), (send) => {
+    const etcd = withInterceptor(store(), (send) => {
       const failure = new ClientError('E_NO_ENDPOINT', 'the store is down');
       return isDown ? Promise.reject(failure) : send();
     });
@@ -51,14 +51,14 @@ describe('keeping a subnet', () => {
       { ...network.node('10.0.0.1'), registry },
       prefersSubnet1,
     );
-    await network.until(() => expect(subnets).toHaveLength(1));
+    await network.advanceUntil(() => expect(subnets).toHaveLength(1));
 
     isDown = true;
     await network.write('10.1.1.0-24', '{"PublicIP":"10.0.0.1"}', 1);
     for (let second = 0; second < 600; second += 1) await network.clock.advance(1_000);
-    await network.until(async () => expect(await network.values()).toEqual({}));
+    await network.advanceUntil(async () => expect(await network.values()).toEqual({}));
     isDown = false;
-    await network.until(async () => {
+    await network.advanceUntil(async () => {
       expect(await network.values()).toEqual({ '10.1.1.0-24': '{"PublicIP":"10.0.0.1"}' });
     });
 
@@ -72,11 +72,11 @@ describe('keeping a subnet', () => {
 
 it('acquires another subnet when its own was given to another node', async () => {
   const { subnets, log } = network.start(network.node('10.0.0.1'), prefersSubnet1);
-  await network.until(() => expect(subnets).toHaveLength(1));
+  await network.advanceUntil(() => expect(subnets).toHaveLength(1));
 
   await network.write('10.1.1.0-24', '{"PublicIP":"10.0.0.9"}', 100);
 
-  await network.until(() => expect(subnets).toHaveLength(2));
+  await network.advanceUntil(() => expect(subnets).toHaveLength(2));
   const subnet = subnets[1] ?? '';
   expect(await network.values()).toEqual({
     '10.1.1.0-24': '{"PublicIP":"10.0.0.9"}',
@@ -91,14 +91,14 @@ it('acquires another subnet when its own was given to another node', async () =>
 describe('leases of other nodes', () => {
   it('reports each change once, and ignores renewals', async () => {
     await network.write('10.1.3.0-24', '{"PublicIP":"10.0.0.3"}');
-    const { news: events } = network.start(network.node('10.0.0.1'), prefersSubnet1);
-    await network.until(() => expect(events).toEqual(['+10.1.3.0/24 10.0.0.3']));
+    const { events } = network.start(network.node('10.0.0.1'), prefersSubnet1);
+    await network.advanceUntil(() => expect(events).toEqual(['+10.1.3.0/24 10.0.0.3']));
 
     await network.write('10.1.3.0-24', '{"PublicIP":"10.0.0.3"}');
     network.start(network.node('10.0.0.2'), prefersSubnet2);
-    await network.until(() => expect(events).toHaveLength(2));
+    await network.advanceUntil(() => expect(events).toHaveLength(2));
     await network.remove('10.1.3.0-24');
-    await network.until(() => expect(events).toHaveLength(3));
+    await network.advanceUntil(() => expect(events).toHaveLength(3));
 
     expect(events.slice(1)).toEqual(['+10.1.2.0/24 10.0.0.2', '-10.1.3.0/24']);
   });
@@ -129,16 +129,13 @@ describe('leases of other nodes', () => {
     }
     const etcd = { keys: client.keys, watch };
     const registry = new LeaseRegistry({ etcd, prefix: network.prefix });
-    const { news: events } = network.start(
-      { ...network.node('10.0.0.1'), registry },
-      prefersSubnet1,
-    );
-    await network.until(() => expect(events).toHaveLength(2));
+    const { events } = network.start({ ...network.node('10.0.0.1'), registry }, prefersSubnet1);
+    await network.advanceUntil(() => expect(events).toHaveLength(2));
 
     await network.write('10.1.3.0-24', '{"PublicIP":"10.0.0.5"}');
     await network.remove('10.1.4.0-24');
     clearHistory();
-    await network.until(() => expect(events).toHaveLength(4));
+    await network.advanceUntil(() => expect(events).toHaveLength(4));
 
     expect(events.slice(2)).toEqual(['-10.1.4.0/24', '+10.1.3.0/24 10.0.0.5']);
   });
@@ -147,14 +144,14 @@ describe('leases of other nodes', () => {
 describe('a node with the same address as another', () => {
   it('gets no subnet while the other is alive, and logs which node has the address', async () => {
     const first = network.start(network.node('10.0.0.1', { nodeId: 'a' }), prefersSubnet1);
-    await network.until(() => expect(first.subnets).toHaveLength(1));
+    await network.advanceUntil(() => expect(first.subnets).toHaveLength(1));
 
     const second = network.start(network.node('10.0.0.1', { nodeId: 'b' }));
 
     const error =
       'the public address 10.0.0.1 is already used by node a, which has the subnet 10.1.1.0/24. ' +
       'Give each node a unique address';
-    await network.until(() =>
+    await network.advanceUntil(() =>
       expect(second.log.lines).toContainEqual({
         level: 'warn',
         message: 'no subnet acquired yet',
@@ -173,7 +170,7 @@ describe('a node with the same address as another', () => {
 
     const { subnets } = network.start(network.node('10.0.0.1', { nodeId: 'b' }));
 
-    await network.until(() => expect(subnets).toEqual(['10.1.5.0/24']));
+    await network.advanceUntil(() => expect(subnets).toEqual(['10.1.5.0/24']));
     expect(network.clock.now()).toBeGreaterThanOrEqual(5_000);
     expect(await network.values()).toEqual({
       '10.1.5.0-24': '{"PublicIP":"10.0.0.1","NodeID":"b"}',
@@ -184,7 +181,7 @@ describe('a node with the same address as another', () => {
     const first = network.start(network.node('10.0.0.1', { nodeId: 'a' }), prefersSubnet1);
     const second = network.start(network.node('10.0.0.1', { nodeId: 'b' }), prefersSubnet2);
 
-    await network.until(async () => {
+    await network.advanceUntil(async () => {
       const rejected = [first, second].filter(({ log }) =>
         log.lines.some(({ fields }) => String(fields['error']).includes('is already used by node')),
       );

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { freeSubnets } from '../src/claim.js';
-import { leaseChanges } from '../src/lease-changes.js';
-import { leaseName, leaseText, readLease } from '../src/lease.js';
+import { diffLeases } from '../src/lease-changes.js';
+import { leaseName, formatLeaseValue, parseLease } from '../src/lease.js';
 import type { Lease } from '../src/lease.js';
 import { parseNetworkConfig } from '../src/network-config.js';
 import { formatSubnet, overlap, parseSubnet } from '../src/subnet.js';
@@ -14,7 +14,7 @@ const makeLease = (
   value = '{"PublicIP":"10.0.0.1"}',
   dir = false,
 ): Lease | undefined =>
-  readLease({
+  parseLease({
     key: `/coreos.com/network/subnets/${name}`,
     value,
     dir,
@@ -27,8 +27,8 @@ const makeLease = (
 
 describe('the lease format', () => {
   it("matches flannel's, with the node ID appended", () => {
-    expect(leaseText({ publicIp: '10.209.0.1' })).toBe('{"PublicIP":"10.209.0.1"}');
-    expect(leaseText({ publicIp: '10.209.0.1', nodeId: 'a1' })).toBe(
+    expect(formatLeaseValue({ publicIp: '10.209.0.1' })).toBe('{"PublicIP":"10.209.0.1"}');
+    expect(formatLeaseValue({ publicIp: '10.209.0.1', nodeId: 'a1' })).toBe(
       '{"PublicIP":"10.209.0.1","NodeID":"a1"}',
     );
     expect(leaseName(toSubnet('10.210.44.0/24'))).toBe('10.210.44.0-24');
@@ -68,11 +68,11 @@ it('finds added, removed and changed leases between two reads', () => {
     ['10.1.4.0-24'],
   );
 
-  const { added, removed } = leaseChanges(before, after);
+  const { added, removed } = diffLeases(before, after);
 
   expect(added.map(({ subnet }) => leaseName(subnet))).toEqual(['10.1.2.0-24', '10.1.4.0-24']);
   expect(removed.map(({ subnet }) => leaseName(subnet))).toEqual(['10.1.3.0-24']);
-  expect(leaseChanges(after, after)).toEqual({ added: [], removed: [] });
+  expect(diffLeases(after, after)).toEqual({ added: [], removed: [] });
 });
 
 describe('freeSubnets', () => {

@@ -1,7 +1,7 @@
 // The API for programs that control a fleet from outside. Importing it does not load the daemon.
 export { readCommandLine } from './fleetctl/command-line.js';
-export { runFleetctl, told } from './fleetctl/run.js';
-export type { Io, Reach } from './fleetctl/context.js';
+export { runFleetctl, helpOrVersionText } from './fleetctl/run.js';
+export type { Io, MachineRunner } from './fleetctl/context.js';
 export { Registry, defaultKeyPrefix } from './registry/registry.js';
 export { explainUnit } from './engine/explain.js';
 export { FleetError } from './model/errors.js';
@@ -9,3 +9,13 @@ export { splitUnitName, withUnitType } from './model/unit-name.js';
 export { parseUnitText } from './model/unit-text.js';
 export type { UnitOption } from './model/unit-text.js';
 export type { Job, Snapshot, TargetState } from './model/snapshot.js';
+
+// Deprecated aliases for names that earlier releases exported.
+export {
+  /** @deprecated Use `helpOrVersionText`. */
+  helpOrVersionText as told,
+} from './fleetctl/run.js';
+export type {
+  /** @deprecated Use `MachineRunner`. */
+  MachineRunner as Reach,
+} from './fleetctl/context.js';

@@ -41,4 +41,10 @@ export type { FleetdOptions } from './fleetd/daemon.js';
 // The HTTP API
 export { createFleetApi } from './api/server.js';
 export type { FleetApiOptions } from './api/server.js';
-export type { UnitPlace, UnitReports } from './api/extensions.js';
+export type { UnitLocation, UnitReports } from './api/extensions.js';
+
+// Deprecated aliases for names that earlier releases exported.
+export type {
+  /** @deprecated Use `UnitLocation`. */
+  UnitLocation as UnitPlace,
+} from './api/extensions.js';

@@ -8,31 +8,31 @@ import { readMachineId } from '../src/fleetd/machine.js';
 import { readSettings } from '../src/fleetd/settings.js';
 import { parseUnitText } from '../src/model/unit-text.js';
 import { unitProblem } from '../src/model/validation.js';
-import { World } from './support/fleetctl-world.js';
-import { newFolder } from './support/folder.js';
+import { FleetctlFixture } from './support/fleetctl-world.js';
+import { createTempDir } from './support/folder.js';
 import { useStore } from './support/store.js';
 
 const mebibyte = 1024 * 1024;
 const client = useStore();
 
 describe('input limits of fleetctl and the API', () => {
-  let fixture: World;
+  let fixture: FleetctlFixture;
   beforeEach(async () => {
-    fixture = await World.start(client());
+    fixture = await FleetctlFixture.start(client());
   });
   afterEach(() => fixture.close());
 
   it('rejects a unit file larger than 1 MiB in fleetctl', async () => {
-    fixture.write('a.service', '/bin/a', '# a comment\n'.repeat(100_000));
+    fixture.writeUnit('a.service', '/bin/a', '# a comment\n'.repeat(100_000));
 
     const { code, stderr } = await fixture.run('submit ./a.service');
 
-    expect(stderr).toBe(`${fixture.folder}/a.service: larger than the limit of 1 MiB\n`);
+    expect(stderr).toBe(`${fixture.dir}/a.service: larger than the limit of 1 MiB\n`);
     expect(code).toBe(1);
   });
 
   it('submits nothing if fleetctl is interrupted while reading a pipe', async () => {
-    const path = join(fixture.folder, 'a.service');
+    const path = join(fixture.dir, 'a.service');
     execFileSync('mkfifo', [path]);
     const controller = new AbortController();
 
@@ -49,7 +49,7 @@ describe('input limits of fleetctl and the API', () => {
   it('rejects a request body larger than 1 MiB, naming the limit', async () => {
     const headers = { 'Content-Type': 'application/json', 'Content-Length': String(mebibyte + 1) };
 
-    const { status, body } = await fixture.api.ask('PUT', '/fleet/v1/units/a.service', {
+    const { status, body } = await fixture.api.request('PUT', '/fleet/v1/units/a.service', {
       headers,
       body: '{',
     });
@@ -72,7 +72,7 @@ it('allows at most 1,000 unit references in [X-Fleet]', () => {
 });
 
 it('rejects a fleetd configuration larger than 1 MiB, and a machine ID file larger than 64 KiB', () => {
-  const file = join(newFolder(), 'file');
+  const file = join(createTempDir(), 'file');
   writeFileSync(file, 'a'.repeat(mebibyte + 1));
 
   expect(() => readSettings(file, {})).toThrow(`${file}: larger than the limit of 1 MiB`);

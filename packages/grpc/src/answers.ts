@@ -1,24 +1,24 @@
 // Builds the HEADERS frames of responses.
-import { frameBytesMax, frameFlag, frameOf, frameType } from './frames.js';
+import { frameBytesMax, frameFlag, buildFrame, frameType } from './frames.js';
 import { encodeFields } from './hpack/encoder.js';
 
 const defaultContentType = 'application/grpc';
 
 /** Returns the HEADERS frame that precedes the first message. */
-export function headFrame(contentType: string): Buffer {
+export function responseHeadersFrame(contentType: string): Buffer {
   return contentType === defaultContentType ? defaultHeadersFrame : buildHeadersFrame(contentType);
 }
 
 /** The trailers that end a successful call. */
-export const okFrame = endStreamFrame([['grpc-status', '0']]);
+export const okTrailersFrame = endStreamFrame([['grpc-status', '0']]);
 
 /** Returns the trailers that end a call with an error after its headers have been sent. */
-export function failureFrame(code: number, message: string): Buffer {
+export function errorTrailersFrame(code: number, message: string): Buffer {
   return endStreamFrame(statusFields(code, message));
 }
 
 /** Returns a Trailers-Only response, for a call that fails before its first message. */
-export function refusalFrame(
+export function trailersOnlyFrame(
   contentType: string,
   code: number,
   message: string,
@@ -38,7 +38,7 @@ export function headerFrames(fields: Iterable<Field>): readonly Buffer[] {
   for (let offset = 0; offset === 0 || offset < block.length; offset += frameBytesMax) {
     const type = offset === 0 ? frameType.headers : frameType.continuation;
     const flags = offset + frameBytesMax < block.length ? 0 : frameFlag.endHeaders;
-    frames.push(frameOf(type, flags, 0, block.subarray(offset, offset + frameBytesMax)));
+    frames.push(buildFrame(type, flags, 0, block.subarray(offset, offset + frameBytesMax)));
   }
   return frames;
 }
@@ -52,12 +52,12 @@ function buildHeadersFrame(contentType: string): Buffer {
     [':status', '200'],
     ['content-type', contentType],
   ]);
-  return frameOf(frameType.headers, frameFlag.endHeaders, 0, block);
+  return buildFrame(frameType.headers, frameFlag.endHeaders, 0, block);
 }
 
 function endStreamFrame(fields: readonly Field[]): Buffer {
   const flags = frameFlag.endHeaders | frameFlag.endStream;
-  return frameOf(frameType.headers, flags, 0, encodeFields(fields));
+  return buildFrame(frameType.headers, flags, 0, encodeFields(fields));
 }
 
 function statusFields(code: number, message: string): readonly Field[] {

@@ -6,21 +6,21 @@ import {
   ConnectionError,
   frameBytesMax,
   frameFlag,
-  frameOf,
+  buildFrame,
   frameType,
   goAwayFrame,
   http2Error,
-  numberFrame,
+  uint32Frame,
   protocolError,
-  setting,
+  settingId,
   settingsFrame,
-  windowAtStart,
+  defaultWindowSize,
   windowMax,
-  withoutPadding,
+  stripPadding,
 } from './frames.js';
 import { HeaderBlocks, headerListBytesMax } from './header-blocks.js';
 import type { GrpcOptions } from './options.js';
-import { PingRule } from './ping-rule.js';
+import { PingPolicy } from './ping-rule.js';
 import { Sender } from './sender.js';
 import { Streams, connectionWindow, streamWindow } from './streams.js';
 
@@ -30,7 +30,7 @@ const keepalivePing = Buffer.from('are you?');
 const drainPing = Buffer.from('the last');
 /** The largest value of SETTINGS_MAX_CONCURRENT_STREAMS, which means no limit. */
 const unlimitedStreams = 2 ** 32 - 1;
-const settingsAck = frameOf(frameType.settings, frameFlag.ack, 0, Buffer.alloc(0));
+const settingsAck = buildFrame(frameType.settings, frameFlag.ack, 0, Buffer.alloc(0));
 
 export class Connection {
   readonly #options: GrpcOptions;
@@ -41,7 +41,7 @@ export class Connection {
   readonly #headers: HeaderBlocks;
   readonly #guard: FloodGuard;
   readonly #streams: Streams;
-  readonly #pingPolicy: PingRule | undefined;
+  readonly #pingPolicy: PingPolicy | undefined;
   /** The number of stream frames that had been sent when the last PING arrived. */
   #streamFramesAtLastPing = 0;
   #isDraining = false;
@@ -58,7 +58,7 @@ export class Connection {
     this.#headers = new HeaderBlocks(options.services);
     this.#guard = new FloodGuard(options.clock);
     const { pingIntervalMinMs = 0 } = options;
-    this.#pingPolicy = pingIntervalMinMs === 0 ? undefined : new PingRule(pingIntervalMinMs);
+    this.#pingPolicy = pingIntervalMinMs === 0 ? undefined : new PingPolicy(pingIntervalMinMs);
     this.#streams = new Streams(socket, this.#sender, options, this.#guard, () =>
       this.#finishIfDrained(),
     );
@@ -67,7 +67,7 @@ export class Connection {
   /** Processes bytes from the socket. All immediate responses are sent in one write. */
   receive(chunk: Buffer): void {
     if (this.#isClosed) return;
-    this.#sender.hold();
+    this.#sender.cork();
     try {
       this.#reader.read(chunk);
       if (this.#sender.unreadBytes > unreadBytesMax) {
@@ -79,7 +79,7 @@ export class Connection {
     } catch (error) {
       this.#abort(error);
     }
-    this.#streams.endTurn();
+    this.#streams.finishBatch();
     this.#sender.flush();
   }
 
@@ -93,13 +93,14 @@ export class Connection {
     }
     // Calls that are already in transit are still accepted, because they arrive before the PING's
     // acknowledgment.
-    this.#sender.control(goAwayFrame(windowMax, http2Error.none, ''));
-    this.#sender.control(frameOf(frameType.ping, 0, 0, drainPing));
+    this.#sender.sendControlFrame(goAwayFrame(windowMax, http2Error.none, ''));
+    this.#sender.sendControlFrame(buildFrame(frameType.ping, 0, 0, drainPing));
   }
 
   /** Sends a keepalive PING. */
   ping(): void {
-    if (this.#reader.isOpen) this.#sender.control(frameOf(frameType.ping, 0, 0, keepalivePing));
+    if (this.#reader.isOpen)
+      this.#sender.sendControlFrame(buildFrame(frameType.ping, 0, 0, keepalivePing));
   }
 
   /** Cancels all calls, because the socket has closed. */
@@ -111,16 +112,18 @@ export class Connection {
 
   #sendServerPreface(): void {
     const { countMax } = this.#streams;
-    this.#sender.control(
+    this.#sender.sendControlFrame(
       settingsFrame([
         // The setting is omitted when there is no limit.
-        ...(countMax < unlimitedStreams ? [[setting.maxConcurrentStreams, countMax] as const] : []),
-        [setting.initialWindowSize, streamWindow],
-        [setting.maxHeaderListSize, headerListBytesMax],
+        ...(countMax < unlimitedStreams
+          ? [[settingId.maxConcurrentStreams, countMax] as const]
+          : []),
+        [settingId.initialWindowSize, streamWindow],
+        [settingId.maxHeaderListSize, headerListBytesMax],
       ]),
     );
-    const increment = connectionWindow - windowAtStart;
-    this.#sender.control(numberFrame(frameType.windowUpdate, 0, increment));
+    const increment = connectionWindow - defaultWindowSize;
+    this.#sender.sendControlFrame(uint32Frame(frameType.windowUpdate, 0, increment));
   }
 
   #handleFrame(
@@ -132,13 +135,13 @@ export class Connection {
     end: number,
   ): void {
     if (this.#isClosed) return;
-    if (this.#headers.startedId !== undefined) {
+    if (this.#headers.partialStreamId !== undefined) {
       this.#handleContinuation(type, flags, id, bytes.subarray(start, end));
       return;
     }
     switch (type) {
       case frameType.data:
-        this.#streams.data(flags, id, bytes, start, end);
+        this.#streams.handleData(flags, id, bytes, start, end);
         return;
       case frameType.headers:
         this.#handleHeaders(flags, id, bytes, start, end);
@@ -167,7 +170,7 @@ export class Connection {
 
   #handleHeaders(flags: number, id: number, bytes: Buffer, start: number, end: number): void {
     if (id % 2 === 0) throw protocolError(`a stream with id ${id}`);
-    const block = withoutPadding(flags, bytes, start, end);
+    const block = stripPadding(flags, bytes, start, end);
     if ((flags & frameFlag.priority) !== 0) block.begin += 5;
     if (block.begin > block.end) throw protocolError('HEADERS too short');
     const endsStream = (flags & frameFlag.endStream) !== 0;
@@ -179,10 +182,10 @@ export class Connection {
   }
 
   #handleContinuation(type: number, flags: number, id: number, fragment: Buffer): void {
-    if (type !== frameType.continuation || id !== this.#headers.startedId) {
+    if (type !== frameType.continuation || id !== this.#headers.partialStreamId) {
       throw protocolError('another frame in the middle of a header block');
     }
-    const complete = this.#headers.continue(fragment, (flags & frameFlag.endHeaders) !== 0);
+    const complete = this.#headers.append(fragment, (flags & frameFlag.endHeaders) !== 0);
     if (complete === undefined) return;
     this.#handleHeaderBlock(id, complete.endsStream, complete.block, 0, complete.block.length);
   }
@@ -196,12 +199,12 @@ export class Connection {
   ): void {
     const head = this.#headers.read(bytes, start, end);
     if (id > this.#streams.lastId) this.#streams.open(id, endsStream, head);
-    else this.#streams.trailers(id, endsStream);
+    else this.#streams.handleTrailers(id, endsStream);
   }
 
   #handleWindowUpdate(id: number, increment: number): void {
     if (id > 0) {
-      this.#streams.widen(id, increment);
+      this.#streams.handleWindowUpdate(id, increment);
       return;
     }
     if (increment === 0) throw protocolError('WINDOW_UPDATE with an increment of 0');
@@ -223,9 +226,9 @@ export class Connection {
     for (let offset = start; offset < end; offset += 6) {
       const name = bytes.readUInt16BE(offset);
       const value = bytes.readUInt32BE(offset + 2);
-      if (name === setting.initialWindowSize) window = value;
-      else if (name === setting.headerTableSize) this.#sender.followTableSize(value);
-      else if (name === setting.maxFrameSize && (value < frameBytesMax || value >= 2 ** 24)) {
+      if (name === settingId.initialWindowSize) window = value;
+      else if (name === settingId.headerTableSize) this.#sender.setPeerTableSize(value);
+      else if (name === settingId.maxFrameSize && (value < frameBytesMax || value >= 2 ** 24)) {
         throw protocolError(`frames of ${value} bytes`);
       }
     }
@@ -233,8 +236,8 @@ export class Connection {
     if (window !== undefined && window > windowMax) {
       throw new ConnectionError(http2Error.flowControl, 'too large a window');
     }
-    if (window !== undefined) this.#streams.changeWindow(window);
-    this.#sender.control(settingsAck);
+    if (window !== undefined) this.#streams.setInitialWindow(window);
+    this.#sender.sendControlFrame(settingsAck);
   }
 
   #handlePing(flags: number, id: number, payload: Buffer): void {
@@ -249,7 +252,7 @@ export class Connection {
     const hasSentToStream = this.#streamFramesAtLastPing !== this.#sender.streamFrames;
     if (!hasSentToStream) this.#guard.count('PING');
     this.#streamFramesAtLastPing = this.#sender.streamFrames;
-    this.#sender.control(frameOf(frameType.ping, frameFlag.ack, 0, payload));
+    this.#sender.sendControlFrame(buildFrame(frameType.ping, frameFlag.ack, 0, payload));
     const now = this.#options.clock.now();
     if (this.#pingPolicy?.allows(now, hasSentToStream, this.#streams.size > 0) === false) {
       throw new ConnectionError(http2Error.enhanceYourCalm, 'too_many_pings');
@@ -259,7 +262,7 @@ export class Connection {
   #sendFinalGoAway(): void {
     if (this.#streams.lastIdMax !== windowMax) return;
     this.#streams.lastIdMax = this.#streams.lastId;
-    this.#sender.control(goAwayFrame(this.#streams.lastId, http2Error.none, ''));
+    this.#sender.sendControlFrame(goAwayFrame(this.#streams.lastId, http2Error.none, ''));
     this.#finishIfDrained();
   }
 
@@ -272,7 +275,7 @@ export class Connection {
     if (!isConnectionError) this.#options.onError(error, '');
     const code = isConnectionError ? error.code : http2Error.internal;
     const text = isConnectionError ? error.message : '';
-    this.#sender.control(goAwayFrame(this.#streams.lastId, code, text));
+    this.#sender.sendControlFrame(goAwayFrame(this.#streams.lastId, code, text));
     this.#finish();
   }
 

@@ -34,7 +34,7 @@ export const http2Error = {
   enhanceYourCalm: 11,
 } as const;
 
-export const setting = {
+export const settingId = {
   headerTableSize: 1,
   maxConcurrentStreams: 3,
   initialWindowSize: 4,
@@ -47,7 +47,7 @@ export const frameHeadBytes = 9;
 export const frameBytesMax = 16_384;
 export const windowMax = 2 ** 31 - 1;
 /** The initial window of a connection, and of a stream unless SETTINGS changes it. */
-export const windowAtStart = 65_535;
+export const defaultWindowSize = 65_535;
 
 /** The peer violated a connection-level rule. The connection closes with this error code. */
 export class ConnectionError extends Error {
@@ -65,7 +65,7 @@ export function protocolError(message: string): ConnectionError {
 }
 
 /** Returns the range of a DATA or HEADERS payload without its padding, if `flags` indicate any. */
-export function withoutPadding(
+export function stripPadding(
   flags: number,
   bytes: Buffer,
   start: number,
@@ -81,7 +81,7 @@ export function withoutPadding(
  * Builds a complete frame. A stream's frame may be built with ID 0, because
  * `Sender.sendStreamFrame` fills in the real ID.
  */
-export function frameOf(type: number, flags: number, id: number, payload: Uint8Array): Buffer {
+export function buildFrame(type: number, flags: number, id: number, payload: Uint8Array): Buffer {
   const frame = Buffer.allocUnsafe(frameHeadBytes + payload.length);
   writeFrameHead(frame, 0, payload.length, type, flags, id);
   frame.set(payload, frameHeadBytes);
@@ -119,7 +119,7 @@ export function settingsFrame(values: readonly (readonly [id: number, value: num
     payload.writeUInt16BE(id, index * 6);
     payload.writeUInt32BE(value, index * 6 + 2);
   }
-  return frameOf(frameType.settings, 0, 0, payload);
+  return buildFrame(frameType.settings, 0, 0, payload);
 }
 
 export function goAwayFrame(lastId: number, code: number, text: string): Buffer {
@@ -127,12 +127,12 @@ export function goAwayFrame(lastId: number, code: number, text: string): Buffer 
   payload.writeUInt32BE(lastId, 0);
   payload.writeUInt32BE(code, 4);
   payload.write(text, 8);
-  return frameOf(frameType.goAway, 0, 0, payload);
+  return buildFrame(frameType.goAway, 0, 0, payload);
 }
 
 /** Builds an RST_STREAM or WINDOW_UPDATE frame, whose payload is one 32-bit number. */
-export function numberFrame(type: number, id: number, value: number): Buffer {
+export function uint32Frame(type: number, id: number, value: number): Buffer {
   const payload = Buffer.allocUnsafe(4);
   payload.writeUInt32BE(value, 0);
-  return frameOf(type, 0, id, payload);
+  return buildFrame(type, 0, id, payload);
 }

@@ -1,12 +1,17 @@
 // One gRPC call, from its request headers to its status.
 import type { Socket } from 'node:net';
-import { failureFrame, headFrame, okFrame, refusalFrame } from './answers.js';
+import {
+  errorTrailersFrame,
+  responseHeadersFrame,
+  okTrailersFrame,
+  trailersOnlyFrame,
+} from './answers.js';
 import { MessageReader } from './message-reader.js';
 import type { LongMessage, Metadata, StreamCall, UnaryMethod } from './methods.js';
-import { messageBytesMaxByDefault } from './options.js';
+import { defaultMessageBytesMax } from './options.js';
 import type { CallObserver } from './options.js';
 import type { RequestHead } from './request-head.js';
-import { refusalOfLength } from './sent-limit.js';
+import { checkSendLength } from './sent-limit.js';
 import { GrpcError, grpcStatus } from './status.js';
 import type { StreamHost } from './stream-host.js';
 import { Stream } from './stream.js';
@@ -17,7 +22,7 @@ export class GrpcCall extends Stream implements StreamCall {
   onHalfClose: (() => void) | undefined = undefined;
   onDrain: (() => void) | undefined = undefined;
   /** Whether the status has been sent or queued after the data, or the call was canceled. */
-  isOver = false;
+  isFinished = false;
   readonly #host: StreamHost;
   readonly #head: RequestHead;
   /** The request message of a unary call. */
@@ -54,18 +59,18 @@ export class GrpcCall extends Stream implements StreamCall {
     return this.#host.socket;
   }
 
-  begin(): void {
-    const { method, refusal: rejection, contentType } = this.#head;
+  handleOpen(): void {
+    const { method, rejection, contentType } = this.#head;
     if (rejection !== undefined) {
       const { code, message, httpStatus } = rejection;
-      this.#endWith(code, refusalFrame(contentType, code, message, httpStatus));
+      this.#endWith(code, trailersOnlyFrame(contentType, code, message, httpStatus));
     } else if (method !== undefined && 'stream' in method) {
       this.#runGuarded(() => method.stream(this));
     }
   }
 
-  received(bytes: Buffer, start: number, end: number): void {
-    if (this.isOver) return;
+  handleData(bytes: Buffer, start: number, end: number): void {
+    if (this.isFinished) return;
     // Fast path: nearly every message arrives in a frame of its own.
     if (this.#reader === undefined && isSingleCompleteMessage(bytes, start, end, this.#bytesMax)) {
       this.#deliverMessage(bytes.subarray(start + 5, end));
@@ -78,8 +83,8 @@ export class GrpcCall extends Stream implements StreamCall {
     });
   }
 
-  halfClosed(): void {
-    if (this.isOver) return;
+  handleHalfClose(): void {
+    if (this.isFinished) return;
     const { method } = this.#head;
     const isTruncated = (this.#reader?.heldBytes ?? 0) > 0;
     if (isTruncated) {
@@ -91,9 +96,9 @@ export class GrpcCall extends Stream implements StreamCall {
     else this.#invokeUnary(method, this.#request);
   }
 
-  cancelled(): void {
+  handleCancel(): void {
     this.#discardOutput();
-    this.isOver = true;
+    this.isFinished = true;
     this.#notifyEnded(grpcStatus.cancelled);
     this.#notifyCanceled();
   }
@@ -105,61 +110,61 @@ export class GrpcCall extends Stream implements StreamCall {
     this.#notifyCanceled();
   }
 
-  drained(): void {
-    this.#host.grant(this);
-    if (!this.isOver) this.#runGuarded(() => this.onDrain?.());
+  handleDrain(): void {
+    this.#host.replenishWindow(this);
+    if (!this.isFinished) this.#runGuarded(() => this.onDrain?.());
   }
 
   /**
    * Generating a message failed. The client already has the headers and part of the message, and
    * gets the status after them.
    */
-  broken(error: unknown): void {
+  handleGenerateError(error: unknown): void {
     this.#discardOutput();
     this.#abort(error);
   }
 
-  override take(length: number, target: Buffer, offset: number): void {
-    super.take(length, target, offset);
+  override dequeueInto(length: number, target: Buffer, offset: number): void {
+    super.dequeueInto(length, target, offset);
     this.#reportMemory();
   }
 
-  sent(): void {
-    this.#host.forget(this);
+  handleEndSent(): void {
+    this.#host.remove(this);
   }
 
   send(message: Uint8Array | LongMessage): boolean {
-    if (this.isOver || !this.#isSendable(message)) return false;
+    if (this.isFinished || !this.#isSendable(message)) return false;
     this.#sendHeaders();
     this.#observer?.sent(message.length);
-    return this.#host.sender.message(this, message);
+    return this.#host.sender.sendMessage(this, message);
   }
 
   end(): void {
-    if (this.isOver) return;
+    if (this.isFinished) return;
     this.#sendHeaders();
-    this.#endWith(grpcStatus.ok, okFrame);
+    this.#endWith(grpcStatus.ok, okTrailersFrame);
   }
 
   fail(code: number, message: string): void {
-    if (this.isOver) return;
+    if (this.isFinished) return;
     this.#endWith(
       code,
       this.#hasSentHeaders
-        ? failureFrame(code, message)
-        : refusalFrame(this.#head.contentType, code, message),
+        ? errorTrailersFrame(code, message)
+        : trailersOnlyFrame(this.#head.contentType, code, message),
     );
   }
 
   get #bytesMax(): number {
-    return this.#host.options.messageBytesMax ?? messageBytesMaxByDefault;
+    return this.#host.options.messageBytesMax ?? defaultMessageBytesMax;
   }
 
   #deliverMessage(message: Buffer): void {
     const { method } = this.#head;
     this.#observer?.received(message.length);
     if (method !== undefined && 'unary' in method) this.#request ??= message;
-    else if (!this.isOver) this.#runGuarded(() => this.onMessage?.(message));
+    else if (!this.isFinished) this.#runGuarded(() => this.onMessage?.(message));
   }
 
   #invokeUnary(method: UnaryMethod, request: Buffer): void {
@@ -174,7 +179,7 @@ export class GrpcCall extends Stream implements StreamCall {
       this.#sendUnaryResponse(response);
       return;
     }
-    this.#host.hold(this, request.length);
+    this.#host.setHeldBytes(this, request.length);
     response.then(
       (result) => this.#sendUnaryResponse(result),
       (error: unknown) => this.#failWith(error),
@@ -182,48 +187,53 @@ export class GrpcCall extends Stream implements StreamCall {
   }
 
   #sendUnaryResponse(response: Uint8Array | LongMessage): void {
-    if (this.isOver || !this.#isSendable(response)) return;
-    this.isOver = true;
+    if (this.isFinished || !this.#isSendable(response)) return;
+    this.isFinished = true;
     this.#hasSentHeaders = true;
     this.#request = undefined;
     this.#observer?.sent(response.length);
     this.#notifyEnded(grpcStatus.ok);
-    this.#host.sender.answer(this, headFrame(this.#head.contentType), response, okFrame);
+    this.#host.sender.sendResponse(
+      this,
+      responseHeadersFrame(this.#head.contentType),
+      response,
+      okTrailersFrame,
+    );
     this.#reportMemory();
   }
 
   /** Ends the call and returns false if the message is longer than any client accepts. */
   #isSendable(message: Uint8Array | LongMessage): boolean {
     if (!(message instanceof Uint8Array)) this.#hasLongMessage = true;
-    const rejection = refusalOfLength(message.length);
+    const rejection = checkSendLength(message.length);
     if (rejection !== undefined) this.#abort(rejection);
     return rejection === undefined;
   }
 
   /** Reports to the connection how much memory the call currently holds. */
   #reportMemory(): void {
-    if (this.isOver && this.waitingBytes === 0) return;
-    this.#host.hold(this, (this.#reader?.heldBytes ?? 0) + this.madeBytes);
+    if (this.isFinished && this.queuedBytes === 0) return;
+    this.#host.setHeldBytes(this, (this.#reader?.heldBytes ?? 0) + this.bufferedBytes);
   }
 
   /** Drops the queued data and the status that follows it. */
   #discardOutput(): void {
     // A method that has finished needs no cancel notification, unless it is still generating a message.
-    if (this.isOver && !this.#hasLongMessage) this.onCancel = undefined;
-    this.isOver = false;
-    this.dropWaiting();
+    if (this.isFinished && !this.#hasLongMessage) this.onCancel = undefined;
+    this.isFinished = false;
+    this.clearQueue();
   }
 
   #sendHeaders(): void {
     if (this.#hasSentHeaders) return;
     this.#hasSentHeaders = true;
-    this.#host.sender.frame(headFrame(this.#head.contentType), this.id);
+    this.#host.sender.sendStreamFrame(responseHeadersFrame(this.#head.contentType), this.id);
   }
 
   #endWith(code: number, frame: Buffer): void {
-    this.isOver = true;
+    this.isFinished = true;
     this.#notifyEnded(code);
-    this.#host.sender.end(this, frame);
+    this.#host.sender.endStream(this, frame);
   }
 
   #notifyEnded(code: number): void {

@@ -19,7 +19,7 @@ const cachedBlockBytesMax = 1_024;
 type PartialBlock = {
   readonly id: number;
   readonly endsStream: boolean;
-  readonly parts: Buffer[];
+  readonly fragments: Buffer[];
   bytes: number;
 };
 
@@ -36,28 +36,28 @@ export class HeaderBlocks {
   }
 
   /** The stream whose header block is incomplete. No other frame may arrive before the rest of that block. */
-  get startedId(): number | undefined {
+  get partialStreamId(): number | undefined {
     return this.#partial?.id;
   }
 
   start(id: number, endsStream: boolean, fragment: Buffer): void {
-    this.#partial = { id, endsStream, parts: [Buffer.from(fragment)], bytes: fragment.length };
+    this.#partial = { id, endsStream, fragments: [Buffer.from(fragment)], bytes: fragment.length };
   }
 
   /** Adds a fragment. Returns the complete block after the last one. */
-  continue(fragment: Buffer, isLast: boolean): { block: Buffer; endsStream: boolean } | undefined {
+  append(fragment: Buffer, isLast: boolean): { block: Buffer; endsStream: boolean } | undefined {
     const partial = this.#partial;
     if (partial === undefined) {
       throw new ConnectionError(http2Error.protocol, 'CONTINUATION without HEADERS');
     }
-    partial.parts.push(Buffer.from(fragment));
+    partial.fragments.push(Buffer.from(fragment));
     partial.bytes += fragment.length;
-    if (partial.bytes > headerListBytesMax || partial.parts.length > continuationsMax) {
+    if (partial.bytes > headerListBytesMax || partial.fragments.length > continuationsMax) {
       throw new ConnectionError(http2Error.enhanceYourCalm, 'too large a header block');
     }
     if (!isLast) return undefined;
     this.#partial = undefined;
-    return { block: Buffer.concat(partial.parts), endsStream: partial.endsStream };
+    return { block: Buffer.concat(partial.fragments), endsStream: partial.endsStream };
   }
 
   /** Decodes the block in `bytes` from `start` to `end`. */

@@ -1,10 +1,10 @@
 // A non-gRPC request over HTTP/2, and its response.
 import { headerFrames } from './answers.js';
 import { http2Error } from './frames.js';
-import { messageBytesMaxByDefault } from './options.js';
-import type { HttpAnswer, HttpHandler, HttpRequest } from './options.js';
+import { defaultMessageBytesMax } from './options.js';
+import type { HttpResponse, HttpHandler, HttpRequest } from './options.js';
 import type { RequestHead } from './request-head.js';
-import { endOfData } from './sender.js';
+import { endStreamDataFrame } from './sender.js';
 import type { StreamHost } from './stream-host.js';
 import { Stream } from './stream.js';
 
@@ -31,19 +31,19 @@ export class HttpExchange extends Stream {
   }
 
   /** Does nothing, because the handler runs only when the request is complete. */
-  begin(): void {}
+  handleOpen(): void {}
 
-  received(bytes: Buffer, start: number, end: number): void {
+  handleData(bytes: Buffer, start: number, end: number): void {
     if (this.#hasResponded) return;
-    this.#host.hold(this, this.heldBytes + end - start);
+    this.#host.setHeldBytes(this, this.heldBytes + end - start);
     // Copy the bytes, because a view would retain the socket's whole read buffer.
     this.#bodyChunks.push(Buffer.from(bytes.subarray(start, end)));
-    const { messageBytesMax = messageBytesMaxByDefault } = this.#host.options;
+    const { messageBytesMax = defaultMessageBytesMax } = this.#host.options;
     if (this.heldBytes > messageBytesMax * jsonSizeFactor)
       this.#send({ status: 413, headers: {}, body: noBody });
   }
 
-  halfClosed(): void {
+  handleHalfClose(): void {
     if (this.#hasResponded) return;
     const { httpMethod, path, authority } = this.#head;
     const body = Buffer.concat(this.#bodyChunks);
@@ -59,21 +59,21 @@ export class HttpExchange extends Stream {
     });
   }
 
-  cancelled(): void {
+  handleCancel(): void {
     this.#hasResponded = true;
     this.#abortController.abort();
     this.#onDrained?.();
   }
 
-  drained(): void {
+  handleDrain(): void {
     this.#onDrained?.();
   }
 
   /** Never called, because response bodies are generated before they are queued. */
-  broken(): void {}
+  handleGenerateError(): void {}
 
-  sent(): void {
-    this.#host.forget(this);
+  handleEndSent(): void {
+    this.#host.remove(this);
   }
 
   /** Never rejects. */
@@ -91,30 +91,30 @@ export class HttpExchange extends Stream {
     }
   }
 
-  #send(response: HttpAnswer & { readonly body: Uint8Array }): void {
+  #send(response: HttpResponse & { readonly body: Uint8Array }): void {
     const { status, headers, body } = response;
     this.#sendHeaders(status, { 'content-length': String(body.length), ...headers });
-    if (this.#head.httpMethod !== 'HEAD') this.#host.sender.data(this, body);
-    this.#host.sender.end(this, endOfData);
+    if (this.#head.httpMethod !== 'HEAD') this.#host.sender.sendData(this, body);
+    this.#host.sender.endStream(this, endStreamDataFrame);
   }
 
-  async #sendStreaming(response: HttpAnswer, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+  async #sendStreaming(response: HttpResponse, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const { sender } = this.#host;
     const { signal } = this.#abortController;
     this.#sendHeaders(response.status, response.headers);
     for await (const chunk of chunks) {
-      if (!signal.aborted && !sender.data(this, chunk)) {
+      if (!signal.aborted && !sender.sendData(this, chunk)) {
         await new Promise<void>((resolve) => (this.#onDrained = resolve));
       }
       if (signal.aborted) return;
     }
-    sender.end(this, endOfData);
+    sender.endStream(this, endStreamDataFrame);
   }
 
-  #sendHeaders(status: number, headers: HttpAnswer['headers']): void {
+  #sendHeaders(status: number, headers: HttpResponse['headers']): void {
     this.#hasResponded = true;
     const fields = [[':status', String(status)] as const, ...Object.entries(headers)];
-    for (const frame of headerFrames(fields)) this.#host.sender.frame(frame, this.id);
+    for (const frame of headerFrames(fields)) this.#host.sender.sendStreamFrame(frame, this.id);
   }
 }
 

@@ -4,14 +4,32 @@ export type { FrameHandler } from './frame-reader.js';
 export {
   frameFlag,
   frameHeadBytes,
-  frameOf,
+  buildFrame,
   frameType,
   http2Error,
-  numberFrame,
-  setting,
-  withoutPadding,
+  uint32Frame,
+  settingId,
+  stripPadding,
   writeFrameHead,
   writeStreamId,
 } from './frames.js';
-export { failureFrame, headerFrames, refusalFrame } from './answers.js';
+export { errorTrailersFrame, headerFrames, trailersOnlyFrame } from './answers.js';
 export { HpackDecoder } from './hpack/decoder.js';
+
+// Deprecated aliases for names that earlier releases exported.
+export {
+  /** @deprecated Use `buildFrame`. */
+  buildFrame as frameOf,
+  /** @deprecated Use `uint32Frame`. */
+  uint32Frame as numberFrame,
+  /** @deprecated Use `settingId`. */
+  settingId as setting,
+  /** @deprecated Use `stripPadding`. */
+  stripPadding as withoutPadding,
+} from './frames.js';
+export {
+  /** @deprecated Use `errorTrailersFrame`. */
+  errorTrailersFrame as failureFrame,
+  /** @deprecated Use `trailersOnlyFrame`. */
+  trailersOnlyFrame as refusalFrame,
+} from './answers.js';

@@ -6,8 +6,8 @@ type KeepaliveOptions = {
   readonly clock: Clock;
   readonly intervalMs: number;
   readonly timeoutMs: number;
-  readonly ask: () => void;
-  readonly giveUp: () => void;
+  readonly sendPing: () => void;
+  readonly onTimeout: () => void;
 };
 
 export class Keepalive {
@@ -21,7 +21,7 @@ export class Keepalive {
     this.#timer = this.#setTimer(options.intervalMs, () => this.#check());
   }
 
-  heard(): void {
+  recordActivity(): void {
     this.#lastActivityAt = this.#options.clock.now();
   }
 
@@ -30,7 +30,7 @@ export class Keepalive {
   }
 
   #check(): void {
-    const { clock, intervalMs, timeoutMs, ask: sendPing, giveUp: onTimeout } = this.#options;
+    const { clock, intervalMs, timeoutMs, sendPing, onTimeout } = this.#options;
     const now = clock.now();
     const remainingMs = this.#lastActivityAt + intervalMs - now;
     if (remainingMs > 0) {

@@ -6,7 +6,7 @@ const prefixBytes = 5;
 type Decompress = (message: Buffer) => Buffer | undefined;
 
 /** Splits data into messages, regardless of frame boundaries. */
-export class Messages {
+export class MessageSplitter {
   readonly #decompress: Decompress;
   #chunks: Buffer[] = [];
   #bufferedBytes = 0;
@@ -47,9 +47,17 @@ export class Messages {
 }
 
 /** Adds the 5-byte gRPC prefix to a message. */
-export function framed(message: Uint8Array): Buffer {
+export function frameMessage(message: Uint8Array): Buffer {
   const bytes = Buffer.alloc(prefixBytes + message.length);
   bytes.writeUInt32BE(message.length, 1);
   bytes.set(message, prefixBytes);
   return bytes;
 }
+
+// Deprecated aliases for names that earlier releases exported.
+export {
+  /** @deprecated Use `frameMessage`. */
+  frameMessage as framed,
+  /** @deprecated Use `MessageSplitter`. */
+  MessageSplitter as Messages,
+};

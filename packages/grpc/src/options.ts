@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import type { Clock } from '@corral/kit';
 import type { Metadata, Services } from './methods.js';
 
-export const messageBytesMaxByDefault = 2 * 1024 * 1024;
+export const defaultMessageBytesMax = 2 * 1024 * 1024;
 
 export type GrpcOptions = {
   readonly services: Services;
@@ -62,7 +62,7 @@ export type HttpRequest = {
   readonly signal: AbortSignal;
 };
 
-export type HttpAnswer = {
+export type HttpResponse = {
   readonly status: number;
   /** The names must be lowercase. */
   readonly headers: Readonly<Record<string, string>>;
@@ -73,7 +73,7 @@ export type HttpAnswer = {
   readonly body: Uint8Array | AsyncIterable<Uint8Array>;
 };
 
-export type HttpHandler = (request: HttpRequest) => HttpAnswer | Promise<HttpAnswer>;
+export type HttpHandler = (request: HttpRequest) => HttpResponse | Promise<HttpResponse>;
 
 /** A connection that is being served. */
 export interface GrpcConnection {

@@ -6,7 +6,7 @@ const strikesMax = 2;
 /** The minimum interval while there are no calls, when a client has no reason to check the connection. */
 const idleIntervalMs = 2 * 60 * 60 * 1_000;
 
-export class PingRule {
+export class PingPolicy {
   readonly #intervalMs: number;
   #lastPingAt = -Infinity;
   #strikes = 0;

@@ -13,7 +13,7 @@ export type Rejection = {
 export class RequestHead implements Metadata {
   readonly fields: readonly HeaderField[];
   /** Whether the fields form a well-formed HTTP/2 request. */
-  readonly isSound: boolean;
+  readonly isValid: boolean;
   readonly httpMethod: string;
   readonly path: string;
   readonly authority: string;
@@ -23,7 +23,7 @@ export class RequestHead implements Metadata {
   /** Whether messages may be gzip-compressed. */
   readonly isGzip: boolean;
   readonly method: Method | undefined;
-  readonly refusal: Rejection | undefined;
+  readonly rejection: Rejection | undefined;
 
   constructor(fields: readonly HeaderField[], services: Services) {
     let httpMethod = '';
@@ -53,7 +53,7 @@ export class RequestHead implements Metadata {
       else if (name === 'te' ? value !== 'trailers' : forbiddenHeaders.has(name)) isValid = false;
     }
     this.fields = fields;
-    this.isSound = isValid && httpMethod !== '' && path !== '' && scheme !== '';
+    this.isValid = isValid && httpMethod !== '' && path !== '' && scheme !== '';
     this.httpMethod = httpMethod;
     this.path = path;
     this.authority = authority;
@@ -62,7 +62,7 @@ export class RequestHead implements Metadata {
     this.timeoutMs = timeout === undefined ? undefined : parseGrpcTimeout(timeout);
     this.isGzip = encoding === 'gzip';
     this.method = services.get(path);
-    this.refusal = this.isGrpc ? this.#checkGrpcRequest(services, timeout, encoding) : undefined;
+    this.rejection = this.isGrpc ? this.#checkGrpcRequest(services, timeout, encoding) : undefined;
   }
 
   get(fieldName: string): string | undefined {

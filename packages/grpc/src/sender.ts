@@ -6,9 +6,9 @@ import {
   frameBytesMax,
   frameFlag,
   frameHeadBytes,
-  frameOf,
+  buildFrame,
   frameType,
-  windowAtStart,
+  defaultWindowSize,
   writeFrameHead,
   writeStreamId,
 } from './frames.js';
@@ -47,7 +47,7 @@ const backloggedSenders: Sender[] = [];
 
 export class Sender {
   /** The connection's send window: how many bytes the peer accepts across all streams. */
-  window = windowAtStart;
+  window = defaultWindowSize;
   /** The number of frames sent on streams. */
   streamFrames = 0;
   readonly #socket: Socket;
@@ -86,10 +86,10 @@ export class Sender {
   }
 
   /** Sends a complete frame on stream `id`. */
-  frame(frame: Uint8Array, id: number): void {
+  sendStreamFrame(frame: Uint8Array, id: number): void {
     if (this.#needsTableSizeUpdate && frame[3] === frameType.headers) {
       this.#needsTableSizeUpdate = false;
-      this.frame(prependTableSizeZero(frame), id);
+      this.sendStreamFrame(prependTableSizeZero(frame), id);
       return;
     }
     this.streamFrames += 1;
@@ -99,55 +99,55 @@ export class Sender {
   }
 
   /** Sends a frame unchanged. */
-  control(frame: Uint8Array): void {
+  sendControlFrame(frame: Uint8Array): void {
     const offset = this.#reserve(frame.length);
     this.#buffer.set(frame, offset);
   }
 
   /** Sends a complete unary response: `headers`, the message and `endFrame`. */
-  answer(
+  sendResponse(
     stream: Stream,
     headers: Buffer,
     message: Uint8Array | LongMessage,
     endFrame: Buffer,
   ): void {
-    this.frame(headers, stream.id);
+    this.sendStreamFrame(headers, stream.id);
     this.#sendOrQueue(stream, message);
-    this.end(stream, endFrame);
+    this.endStream(stream, endFrame);
   }
 
   /**
    * Sends a gRPC message. If this returns false, the message is queued, and the stream is notified
    * when it can send the next one.
    */
-  message(stream: Stream, message: Uint8Array | LongMessage): boolean {
+  sendMessage(stream: Stream, message: Uint8Array | LongMessage): boolean {
     this.#sendOrQueue(stream, message);
     return this.#checkBackpressure(stream);
   }
 
   /** Like `sendMessage`, but for raw bytes without a gRPC prefix. */
-  data(stream: Stream, data: Uint8Array): boolean {
-    stream.wait(data);
+  sendData(stream: Stream, data: Uint8Array): boolean {
+    stream.enqueue(data);
     this.resume(stream);
     return this.#checkBackpressure(stream);
   }
 
   /** Ends a stream with `endFrame`, after its queued data. */
-  end(stream: Stream, endFrame: Uint8Array): void {
-    if (stream.waitingBytes > 0) {
-      stream.last = endFrame;
+  endStream(stream: Stream, endFrame: Uint8Array): void {
+    if (stream.queuedBytes > 0) {
+      stream.endFrame = endFrame;
       return;
     }
     if (this.#paused.size > 0) this.#paused.delete(stream);
-    this.frame(endFrame, stream.id);
-    stream.sent();
+    this.sendStreamFrame(endFrame, stream.id);
+    stream.handleEndSent();
   }
 
   /**
    * Applies the peer's limit on our HPACK table. If it is below the default, the next header block
    * must confirm the change. We never use the table, so setting its size to 0 once is enough.
    */
-  followTableSize(bytesMax: number): void {
+  setPeerTableSize(bytesMax: number): void {
     if (bytesMax >= defaultTableBytes || this.#hasDisabledTable) return;
     this.#hasDisabledTable = true;
     this.#needsTableSizeUpdate = true;
@@ -156,19 +156,19 @@ export class Sender {
   /** Ends the socket after all frames that are ready. */
   close(): void {
     this.#isEnding = true;
-    this.plan();
+    this.scheduleFlush();
   }
 
   /** Schedules a stream that has new data or a larger window. */
   resume(stream: Stream): void {
-    if (stream.waitingBytes === 0 || stream.window <= 0) return;
+    if (stream.queuedBytes === 0 || stream.window <= 0) return;
     this.#enqueueStream(stream);
-    this.plan();
+    this.scheduleFlush();
   }
 
   /** Drops a stream's queued data, and stops scheduling it. */
-  forget(stream: Stream): void {
-    stream.dropWaiting();
+  removeStream(stream: Stream): void {
+    stream.clearQueue();
     this.#shortQueue.delete(stream);
     this.#longQueue.delete(stream);
     this.#paused.delete(stream);
@@ -178,7 +178,7 @@ export class Sender {
    * Schedules a flush for the end of this event-loop iteration, so that everything that is ready by
    * then shares one write.
    */
-  plan(): void {
+  scheduleFlush(): void {
     if (this.#isScheduled || this.#isFlushing) return;
     this.#isScheduled = true;
     // Going through a microtask and then `nextTick` lets already settled promises run first.
@@ -186,7 +186,7 @@ export class Sender {
   }
 
   /** Buffers all frames until the next `flush`, which the caller must make. */
-  hold(): void {
+  cork(): void {
     this.#isScheduled = true;
   }
 
@@ -209,7 +209,7 @@ export class Sender {
   }
 
   /** Continues a backlogged sender. */
-  goOn(): void {
+  continueFlush(): void {
     this.#isBacklogged = false;
     this.flush();
   }
@@ -257,15 +257,15 @@ export class Sender {
   #queueMessage(stream: Stream, message: Uint8Array | LongMessage): void {
     const prefix = Buffer.allocUnsafe(prefixBytes);
     writePrefix(prefix, 0, message.length);
-    stream.wait(prefix);
-    if (message instanceof Uint8Array) stream.wait(message);
-    else stream.waitFor(message);
+    stream.enqueue(prefix);
+    if (message instanceof Uint8Array) stream.enqueue(message);
+    else stream.enqueueLongMessage(message);
     this.resume(stream);
   }
 
   #canSendNow(stream: Stream, length: number): boolean {
     return (
-      stream.waitingBytes === 0 &&
+      stream.queuedBytes === 0 &&
       length <= frameBytesMax &&
       length <= stream.window &&
       length <= this.window &&
@@ -274,7 +274,7 @@ export class Sender {
   }
 
   #checkBackpressure(stream: Stream): boolean {
-    if (stream.waitingBytes === 0 && !this.#isFull && this.#length < writeBytesMax) return true;
+    if (stream.queuedBytes === 0 && !this.#isFull && this.#length < writeBytesMax) return true;
     this.#paused.add(stream);
     return false;
   }
@@ -285,29 +285,24 @@ export class Sender {
       if (this.#length >= lengthMax || this.window <= 0) return;
       // A stream that is added to the set again goes to its end, and is visited again by this loop.
       streams.delete(stream);
-      const sendableBytes = Math.min(
-        stream.waitingBytes,
-        stream.window,
-        this.window,
-        frameBytesMax,
-      );
-      const length = sendableBytes <= 0 ? 0 : stream.make(sendableBytes);
+      const sendableBytes = Math.min(stream.queuedBytes, stream.window, this.window, frameBytesMax);
+      const length = sendableBytes <= 0 ? 0 : stream.generate(sendableBytes);
       if (length === 0) continue;
       const offset = this.#reserveData(stream, length);
-      stream.take(length, this.#buffer, offset);
-      if (stream.waitingBytes > 0) {
+      stream.dequeueInto(length, this.#buffer, offset);
+      if (stream.queuedBytes > 0) {
         if (stream.window > 0) this.#enqueueStream(stream);
-      } else if (stream.last !== undefined) {
+      } else if (stream.endFrame !== undefined) {
         this.#paused.delete(stream);
-        this.frame(stream.last, stream.id);
-        stream.sent();
+        this.sendStreamFrame(stream.endFrame, stream.id);
+        stream.handleEndSent();
       }
     }
   }
 
   /** Appends a stream to the short or the long queue. */
   #enqueueStream(stream: Stream): void {
-    if (stream.waitingBytes <= frameBytesMax) {
+    if (stream.queuedBytes <= frameBytesMax) {
       this.#longQueue.delete(stream);
       this.#shortQueue.add(stream);
     } else {
@@ -319,9 +314,9 @@ export class Sender {
   #notifyDrained(): void {
     for (const stream of this.#paused) {
       if (this.#length >= writeBytesMax) return;
-      if (stream.waitingBytes > 0) continue;
+      if (stream.queuedBytes > 0) continue;
       this.#paused.delete(stream);
-      stream.drained();
+      stream.handleDrain();
     }
   }
 
@@ -340,7 +335,7 @@ export class Sender {
     const end = offset + length;
     if (offset === 0) {
       this.#buffer = this.#allocateBuffer(Math.max(this.#sizeHint, length));
-      this.plan();
+      this.scheduleFlush();
     } else if (end > this.#buffer.length) {
       const larger = Buffer.allocUnsafe(end * 2);
       this.#buffer.copy(larger, 0, 0, offset);
@@ -365,16 +360,26 @@ function flushScheduled(): void {
 function flushNextBacklogged(): void {
   const sender = backloggedSenders.shift();
   if (backloggedSenders.length > 0) setImmediate(flushNextBacklogged);
-  sender?.goOn();
+  sender?.continueFlush();
 }
 
 /** The empty DATA frame that ends a body without trailers. */
-export const endOfData = Buffer.from([0, 0, 0, frameType.data, frameFlag.endStream, 0, 0, 0, 0]);
+export const endStreamDataFrame = Buffer.from([
+  0,
+  0,
+  0,
+  frameType.data,
+  frameFlag.endStream,
+  0,
+  0,
+  0,
+  0,
+]);
 
 /** Prepends a table size update of 0 to a HEADERS frame. */
 function prependTableSizeZero(frame: Uint8Array): Buffer {
   const block = Buffer.concat([Buffer.of(0x20), frame.subarray(frameHeadBytes)]);
-  return frameOf(frameType.headers, frame[4] ?? 0, 0, block);
+  return buildFrame(frameType.headers, frame[4] ?? 0, 0, block);
 }
 
 function writePrefix(bytes: Buffer, offset: number, length: number): void {

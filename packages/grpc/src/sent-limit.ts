@@ -4,7 +4,7 @@ import { GrpcError, grpcStatus } from './status.js';
 const sentBytesMax = 2 ** 31 - 1;
 
 /** Returns the error that a client gets if a message of this length is too large to send. */
-export function refusalOfLength(length: number): GrpcError | undefined {
+export function checkSendLength(length: number): GrpcError | undefined {
   if (length <= sentBytesMax) return undefined;
   const sizes = `(${length} vs. ${sentBytesMax})`;
   const message = `grpc: trying to send message larger than max ${sizes}`;

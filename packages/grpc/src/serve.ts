@@ -28,8 +28,8 @@ export function serveGrpc(
     clock,
     intervalMs: options.keepaliveIntervalMs ?? defaultKeepaliveIntervalMs,
     timeoutMs,
-    ask: () => connection.ping(),
-    giveUp: () => socket.destroy(),
+    sendPing: () => connection.ping(),
+    onTimeout: () => socket.destroy(),
   });
   const closed = new Promise<void>((resolve) => {
     const onClose = (): void => {
@@ -44,7 +44,7 @@ export function serveGrpc(
   // Node closes the socket after an error.
   socket.on('error', () => undefined);
   socket.on('data', (chunk: Buffer) => {
-    keepalive.heard();
+    keepalive.recordActivity();
     connection.receive(chunk);
   });
   socket.once('end', () => {

@@ -9,11 +9,11 @@ export interface StreamHost {
   readonly sender: Sender;
   readonly socket: Socket;
   /** Removes a stream that has finished sending. */
-  forget(stream: Stream): void;
+  remove(stream: Stream): void;
   /** Ends a stream with RST_STREAM instead of a response. */
   reset(stream: Stream, code: number): void;
   /** Records how much memory the stream holds. */
-  hold(stream: Stream, bytes: number): void;
+  setHeldBytes(stream: Stream, bytes: number): void;
   /** Extends the stream's receive window by the amount that the client has sent. */
-  grant(stream: Stream): void;
+  replenishWindow(stream: Stream): void;
 }

@@ -2,7 +2,11 @@
 import type { LongMessage } from './methods.js';
 
 /** The part of a `LongMessage` that has not been generated yet. */
-type PendingMessage = { readonly next: () => Uint8Array; bytes: number; hasBegun: boolean };
+type PendingMessage = {
+  readonly next: () => Uint8Array;
+  remainingBytes: number;
+  hasStarted: boolean;
+};
 
 const emptyQueue: (Uint8Array | PendingMessage)[] = [];
 
@@ -17,15 +21,15 @@ export abstract class Stream {
    */
   window: number;
   /** The bytes waiting to be sent, including the ungenerated part of a long message. */
-  waitingBytes = 0;
+  queuedBytes = 0;
   /** The bytes received since the last WINDOW_UPDATE. */
-  unreportedBytes = 0;
+  unackedBytes = 0;
   /** The memory held by the stream's incomplete request and its response. */
   heldBytes = 0;
   /** Whether the client has finished sending. */
   isHalfClosed = false;
   /** The frame that ends the stream after all queued data. */
-  last: Uint8Array | undefined;
+  endFrame: Uint8Array | undefined;
   /** Starts as a shared empty array, because every call creates a stream and few ever queue data. */
   #queue = emptyQueue;
   #offset = 0;
@@ -38,37 +42,37 @@ export abstract class Stream {
   }
 
   /** Called when the request headers have arrived. */
-  abstract begin(): void;
+  abstract handleOpen(): void;
 
   /** Called with incoming data, which is `bytes` from `start` to `end`. */
-  abstract received(bytes: Buffer, start: number, end: number): void;
+  abstract handleData(bytes: Buffer, start: number, end: number): void;
 
   /** Called when the client has finished sending. */
-  abstract halfClosed(): void;
+  abstract handleHalfClose(): void;
 
   /** Called when the stream is reset or the connection closes. */
-  abstract cancelled(): void;
+  abstract handleCancel(): void;
 
   /** Called when the stream can send again after backpressure. */
-  abstract drained(): void;
+  abstract handleDrain(): void;
 
   /** Called when the frame that ends the stream has been added to a write. */
-  abstract sent(): void;
+  abstract handleEndSent(): void;
 
   /** Called when generating a long message fails. */
-  abstract broken(error: unknown): void;
+  abstract handleGenerateError(error: unknown): void;
 
   /** The part of `queuedBytes` that is in memory. */
-  get madeBytes(): number {
-    return this.waitingBytes - this.#ungeneratedBytes;
+  get bufferedBytes(): number {
+    return this.queuedBytes - this.#ungeneratedBytes;
   }
 
-  wait(bytes: Uint8Array): void {
+  enqueue(bytes: Uint8Array): void {
     this.#push(bytes, bytes.length);
   }
 
-  waitFor({ length, next }: LongMessage): void {
-    this.#push({ next, bytes: length, hasBegun: false }, length);
+  enqueueLongMessage({ length, next }: LongMessage): void {
+    this.#push({ next, remainingBytes: length, hasStarted: false }, length);
     this.#ungeneratedBytes += length;
   }
 
@@ -76,7 +80,7 @@ export abstract class Stream {
    * Generates data as needed, and returns how many of the next `length` bytes can be sent now. If
    * generating fails, calls `handleGenerateError` and returns 0.
    */
-  make(length: number): number {
+  generate(length: number): number {
     if (this.#ungeneratedBytes === 0) return length;
     let availableBytes = -this.#offset;
     try {
@@ -84,19 +88,19 @@ export abstract class Stream {
         const item = this.#queue[index];
         if (item === undefined) break;
         // The preceding bytes came from this same message, and its next call may overwrite them.
-        if (index > 0 && !(item instanceof Uint8Array) && item.hasBegun) break;
+        if (index > 0 && !(item instanceof Uint8Array) && item.hasStarted) break;
         availableBytes += this.#generateAt(index, item);
       }
       return Math.min(availableBytes, length);
     } catch (error) {
-      this.broken(error);
+      this.handleGenerateError(error);
       return 0;
     }
   }
 
   /** Moves the next `length` bytes, which must have been generated, to `target`. */
-  take(length: number, target: Buffer, offset: number): void {
-    this.waitingBytes -= length;
+  dequeueInto(length: number, target: Buffer, offset: number): void {
+    this.queuedBytes -= length;
     const end = offset + length;
     let position = offset;
     let consumedCount = 0;
@@ -114,34 +118,34 @@ export abstract class Stream {
     if (consumedCount > 0) this.#queue.splice(0, consumedCount);
   }
 
-  dropWaiting(): void {
+  clearQueue(): void {
     this.#queue = emptyQueue;
     this.#offset = 0;
     this.#ungeneratedBytes = 0;
-    this.waitingBytes = 0;
-    this.last = undefined;
+    this.queuedBytes = 0;
+    this.endFrame = undefined;
   }
 
   #push(item: Uint8Array | PendingMessage, length: number): void {
     if (length === 0) return;
     if (this.#queue === emptyQueue) this.#queue = [];
     this.#queue.push(item);
-    this.waitingBytes += length;
+    this.queuedBytes += length;
   }
 
   /** Returns the length of the bytes at `index` in the queue, generating them first if necessary. */
   #generateAt(index: number, item: Uint8Array | PendingMessage): number {
     if (item instanceof Uint8Array) return item.length;
     const bytes = item.next();
-    if (bytes.length === 0 || bytes.length > item.bytes) {
+    if (bytes.length === 0 || bytes.length > item.remainingBytes) {
       throw new Error(
-        `A long message produced ${bytes.length} bytes where ${item.bytes} were left.`,
+        `A long message produced ${bytes.length} bytes where ${item.remainingBytes} were left.`,
       );
     }
-    item.hasBegun = true;
-    item.bytes -= bytes.length;
+    item.hasStarted = true;
+    item.remainingBytes -= bytes.length;
     this.#ungeneratedBytes -= bytes.length;
-    this.#queue.splice(index, item.bytes === 0 ? 1 : 0, bytes);
+    this.#queue.splice(index, item.remainingBytes === 0 ? 1 : 0, bytes);
     return bytes.length;
   }
 }

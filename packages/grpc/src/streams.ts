@@ -7,11 +7,11 @@ import {
   frameFlag,
   frameType,
   http2Error,
-  numberFrame,
+  uint32Frame,
   protocolError,
-  windowAtStart,
+  defaultWindowSize,
   windowMax,
-  withoutPadding,
+  stripPadding,
 } from './frames.js';
 import { GrpcCall } from './grpc-call.js';
 import { HttpExchange } from './http-exchange.js';
@@ -45,7 +45,7 @@ export class Streams implements StreamHost {
   readonly #newTimedCalls: GrpcCall[] = [];
   #batchTime: number | undefined;
   /** The send window of a new stream. */
-  #initialWindow = windowAtStart;
+  #initialWindow = defaultWindowSize;
   #unackedBytes = 0;
   #heldBytes = 0;
 
@@ -76,27 +76,27 @@ export class Streams implements StreamHost {
     if (id > this.lastIdMax) return;
     if (this.#streams.size >= this.countMax || this.#heldBytes > heldBytesMax) {
       this.#rejectStream(id, http2Error.refusedStream);
-    } else if (!head.isSound || (!head.isGrpc && this.options.http === undefined)) {
+    } else if (!head.isValid || (!head.isGrpc && this.options.http === undefined)) {
       this.#rejectStream(id, http2Error.protocol);
     } else {
       const stream = this.#createStream(id, head);
       this.#streams.set(id, stream);
       stream.isHalfClosed = endsStream;
-      stream.begin();
-      if (endsStream) stream.halfClosed();
+      stream.handleOpen();
+      if (endsStream) stream.handleHalfClose();
     }
   }
 
   /** Request trailers are ignored, except that they end the request. */
-  trailers(id: number, endsStream: boolean): void {
+  handleTrailers(id: number, endsStream: boolean): void {
     const stream = this.#streams.get(id);
     if (stream === undefined || stream.isHalfClosed) return;
     stream.isHalfClosed = endsStream;
-    if (endsStream) stream.halfClosed();
+    if (endsStream) stream.handleHalfClose();
     else this.reset(stream, http2Error.protocol);
   }
 
-  data(flags: number, id: number, bytes: Buffer, start: number, end: number): void {
+  handleData(flags: number, id: number, bytes: Buffer, start: number, end: number): void {
     const length = end - start;
     this.#unackedBytes += length;
     if (this.#unackedBytes > connectionWindow) {
@@ -106,7 +106,7 @@ export class Streams implements StreamHost {
       );
     }
     if (this.#unackedBytes >= connectionWindow / 2) {
-      this.#send(numberFrame(frameType.windowUpdate, 0, this.#unackedBytes));
+      this.#send(uint32Frame(frameType.windowUpdate, 0, this.#unackedBytes));
       this.#unackedBytes = 0;
     }
     const stream = this.#streams.get(id);
@@ -116,22 +116,22 @@ export class Streams implements StreamHost {
       return;
     }
     const endsStream = (flags & frameFlag.endStream) !== 0;
-    const data = withoutPadding(flags, bytes, start, end);
-    stream.unreportedBytes += length;
-    if (stream.unreportedBytes > streamWindow) {
+    const data = stripPadding(flags, bytes, start, end);
+    stream.unackedBytes += length;
+    if (stream.unackedBytes > streamWindow) {
       this.reset(stream, http2Error.flowControl);
       return;
     }
     if (length === 0 && !endsStream) this.#guard.count('empty DATA');
     stream.isHalfClosed = endsStream;
-    if (data.end > data.begin) stream.received(bytes, data.begin, data.end);
-    if (endsStream) stream.halfClosed();
+    if (data.end > data.begin) stream.handleData(bytes, data.begin, data.end);
+    if (endsStream) stream.handleHalfClose();
     else if (this.#heldBytes > heldBytesMax) this.reset(stream, http2Error.refusedStream);
-    else this.grant(stream);
+    else this.replenishWindow(stream);
   }
 
   /** Extends a stream's send window. */
-  widen(id: number, increment: number): void {
+  handleWindowUpdate(id: number, increment: number): void {
     if (id > this.lastId) throw protocolError('WINDOW_UPDATE without a stream');
     const stream = this.#streams.get(id);
     if (stream === undefined) return;
@@ -151,7 +151,7 @@ export class Streams implements StreamHost {
   }
 
   /** Applies a new initial window size. The windows of open streams change by the same difference. */
-  changeWindow(window: number): void {
+  setInitialWindow(window: number): void {
     const delta = window - this.#initialWindow;
     if (delta === 0) return;
     this.#initialWindow = window;
@@ -161,13 +161,13 @@ export class Streams implements StreamHost {
     }
   }
 
-  forget(stream: Stream): void {
+  remove(stream: Stream): void {
     if (!this.#streams.delete(stream.id)) return;
-    this.hold(stream, 0);
+    this.setHeldBytes(stream, 0);
     if (stream.deadline !== undefined) this.#deadlines.delete(stream);
     // Tell the client that it need not send the rest of its request.
     if (!stream.isHalfClosed) {
-      this.#send(numberFrame(frameType.reset, stream.id, http2Error.none));
+      this.#send(uint32Frame(frameType.reset, stream.id, http2Error.none));
     }
     this.#onEnd();
   }
@@ -175,29 +175,29 @@ export class Streams implements StreamHost {
   reset(stream: Stream, code: number): void {
     if (!this.#streams.has(stream.id)) return;
     stream.isHalfClosed = true;
-    this.#send(numberFrame(frameType.reset, stream.id, code));
+    this.#send(uint32Frame(frameType.reset, stream.id, code));
     this.#drop(stream);
   }
 
-  hold(stream: Stream, bytes: number): void {
+  setHeldBytes(stream: Stream, bytes: number): void {
     this.#heldBytes += bytes - stream.heldBytes;
     stream.heldBytes = bytes;
   }
 
-  grant(stream: Stream): void {
-    const bytes = stream.unreportedBytes;
+  replenishWindow(stream: Stream): void {
+    const bytes = stream.unackedBytes;
     // A client that is not reading its responses gets no window for further requests.
-    if (bytes < streamWindow / 2 || stream.isHalfClosed || stream.waitingBytes > 0) return;
-    stream.unreportedBytes = 0;
-    this.#send(numberFrame(frameType.windowUpdate, stream.id, bytes));
+    if (bytes < streamWindow / 2 || stream.isHalfClosed || stream.queuedBytes > 0) return;
+    stream.unackedBytes = 0;
+    this.#send(uint32Frame(frameType.windowUpdate, stream.id, bytes));
   }
 
   /** Called after a batch of input has been processed. Starts tracking the deadlines of unfinished calls. */
-  endTurn(): void {
+  finishBatch(): void {
     this.#batchTime = undefined;
     if (this.#newTimedCalls.length === 0) return;
     for (const call of this.#newTimedCalls) {
-      if (!call.isOver || call.waitingBytes > 0) this.#deadlines.add(call);
+      if (!call.isFinished || call.queuedBytes > 0) this.#deadlines.add(call);
     }
     this.#newTimedCalls.length = 0;
   }
@@ -208,8 +208,8 @@ export class Streams implements StreamHost {
     const streams = [...this.#streams.values()];
     this.#streams.clear();
     for (const stream of streams) {
-      this.sender.forget(stream);
-      stream.cancelled();
+      this.sender.removeStream(stream);
+      stream.handleCancel();
     }
   }
 
@@ -225,7 +225,7 @@ export class Streams implements StreamHost {
 
   #rejectStream(id: number, code: number): void {
     this.#guard.count('refused calls');
-    this.#send(numberFrame(frameType.reset, id, code));
+    this.#send(uint32Frame(frameType.reset, id, code));
   }
 
   #computeDeadline({ timeoutMs }: RequestHead): number | undefined {
@@ -236,12 +236,12 @@ export class Streams implements StreamHost {
 
   #drop(stream: Stream): void {
     stream.isHalfClosed = true;
-    this.sender.forget(stream);
-    this.forget(stream);
-    stream.cancelled();
+    this.sender.removeStream(stream);
+    this.remove(stream);
+    stream.handleCancel();
   }
 
   #send(frame: Buffer): void {
-    this.sender.control(frame);
+    this.sender.sendControlFrame(frame);
   }
 }

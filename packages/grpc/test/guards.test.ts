@@ -2,47 +2,56 @@
 // call before it harms others.
 import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
-import { frameFlag, frameOf, frameType } from '../src/frames.js';
-import { RawClient, data, number, reasonOf, requestHead } from './support/raw-client.js';
-import { call, framed, nodeClient, startServer } from './support/server.js';
+import { frameFlag, buildFrame, frameType } from '../src/frames.js';
+import {
+  RawClient,
+  dataFrame,
+  numericFrame,
+  parseErrorPayload,
+  headersFrame,
+} from './support/raw-client.js';
+import { sendGrpcCall, withPrefix, connectNodeClient, startServer } from './support/server.js';
 
 const methods = {
   '/s.S/Echo': { unary: (request: Buffer) => request },
   '/s.S/Watch': { stream: () => undefined },
 };
 const noBytes = Buffer.alloc(0);
-const ping = frameOf(frameType.ping, 0, 0, Buffer.alloc(8));
+const ping = buildFrame(frameType.ping, 0, 0, Buffer.alloc(8));
 const enhanceYourCalm = 11;
 
 it.each([
   ['pings', Array<Buffer>(2_000).fill(ping)],
-  ['settings', Array<Buffer>(200).fill(frameOf(frameType.settings, 0, 0, noBytes))],
-  ['empty frames', [requestHead(1, '/s.S/Watch'), ...Array<Buffer>(2_000).fill(data(1, noBytes))]],
+  ['settings', Array<Buffer>(200).fill(buildFrame(frameType.settings, 0, 0, noBytes))],
+  [
+    'empty frames',
+    [headersFrame(1, '/s.S/Watch'), ...Array<Buffer>(2_000).fill(dataFrame(1, noBytes))],
+  ],
   [
     'calls that are opened and reset',
     Array.from({ length: 2_000 }, (_, i) => [
-      requestHead(i * 2 + 1, '/s.S/Watch'),
-      number('reset', i * 2 + 1, 8),
+      headersFrame(i * 2 + 1, '/s.S/Watch'),
+      numericFrame('reset', i * 2 + 1, 8),
     ]).flat(),
   ],
   [
     'CONTINUATION frames',
     [
-      frameOf(frameType.headers, 0, 1, noBytes),
-      ...Array<Buffer>(200).fill(frameOf(frameType.continuation, 0, 1, noBytes)),
+      buildFrame(frameType.headers, 0, 1, noBytes),
+      ...Array<Buffer>(200).fill(buildFrame(frameType.continuation, 0, 1, noBytes)),
     ],
   ],
   [
     'header block fragments beyond 1 MiB',
     [
-      frameOf(frameType.headers, 0, 1, noBytes),
-      ...Array<Buffer>(70).fill(frameOf(frameType.continuation, 0, 1, Buffer.alloc(16_000))),
+      buildFrame(frameType.headers, 0, 1, noBytes),
+      ...Array<Buffer>(70).fill(buildFrame(frameType.continuation, 0, 1, Buffer.alloc(16_000))),
     ],
   ],
   [
     'table references that expand beyond 1 MiB',
     [
-      frameOf(
+      buildFrame(
         frameType.headers,
         frameFlag.endHeaders,
         1,
@@ -60,7 +69,7 @@ it.each([
 
   client.send(...frames);
 
-  expect(reasonOf(await client.next('goAway')).code).toBe(enhanceYourCalm);
+  expect(parseErrorPayload(await client.next('goAway')).code).toBe(enhanceYourCalm);
   expect(server.errors).toEqual([]);
 });
 
@@ -71,26 +80,24 @@ describe('minimum ping interval', () => {
    */
   async function pingUntilClosed(
     intervalMs: number,
-    {
-      watches: hasWatch = true,
-      asks: sendsCalls = false,
-    }: { watches?: boolean; asks?: boolean } = {},
+    { hasWatch = true, sendsCalls = false }: { hasWatch?: boolean; sendsCalls?: boolean } = {},
   ): Promise<unknown> {
     const clock = new ManualClock();
     await using server = await startServer(methods, { clock, pingIntervalMinMs: 5_000 });
     using client = await RawClient.open(server.port);
-    if (hasWatch) client.send(requestHead(1, '/s.S/Watch'));
+    if (hasWatch) client.send(headersFrame(1, '/s.S/Watch'));
     // Skip the server's SETTINGS and its acknowledgment of ours.
     for (const _ of 'ab') await client.next('settings');
     for (let count = 1; count <= 10; count += 1) {
       const id = count * 2 + 1;
-      if (sendsCalls) client.send(requestHead(id, '/s.S/Echo'), data(id, framed(''), true));
-      client.send(ping, frameOf(frameType.settings, 0, 0, noBytes));
+      if (sendsCalls)
+        client.send(headersFrame(id, '/s.S/Echo'), dataFrame(id, withPrefix(''), true));
+      client.send(ping, buildFrame(frameType.settings, 0, 0, noBytes));
       const isServed = await client.next('settings').then(
         () => true,
         () => false,
       );
-      if (!isServed) return [count, reasonOf(await client.next('goAway'))];
+      if (!isServed) return [count, parseErrorPayload(await client.next('goAway'))];
       await clock.advance(intervalMs);
     }
     return 'none';
@@ -103,12 +110,12 @@ describe('minimum ping interval', () => {
 
   it('allows pings at the minimum interval, and after every response', async () => {
     expect(await pingUntilClosed(5_000)).toBe('none');
-    expect(await pingUntilClosed(10, { asks: true })).toBe('none');
+    expect(await pingUntilClosed(10, { sendsCalls: true })).toBe('none');
   });
 
   it('allows only one ping every two hours without active calls', async () => {
-    expect(await pingUntilClosed(3_600_000, { watches: false })).toEqual([4, tooManyPings]);
-    expect(await pingUntilClosed(7_200_000, { watches: false })).toBe('none');
+    expect(await pingUntilClosed(3_600_000, { hasWatch: false })).toEqual([4, tooManyPings]);
+    expect(await pingUntilClosed(7_200_000, { hasWatch: false })).toBe('none');
   });
 });
 
@@ -119,15 +126,15 @@ it('keeps answering pings that arrive at a moderate rate or follow data', async 
 
   for (let second = 0; second < 5; second++) {
     client.send(...Array<Buffer>(1_000).fill(ping));
-    await client.settled();
+    await client.roundTrip();
     await clock.advance(1_000);
   }
   for (let id = 1; id < 10_000; id += 2) {
-    client.send(requestHead(id, '/s.S/Echo'), data(id, framed(''), true), ping);
+    client.send(headersFrame(id, '/s.S/Echo'), dataFrame(id, withPrefix(''), true), ping);
   }
-  await client.settled();
+  await client.roundTrip();
 
-  expect(client.seen()).not.toContain('goAway 0');
+  expect(client.describeFrames()).not.toContain('goAway 0');
 });
 
 it('disconnects a client that never reads its ping acknowledgments', async () => {
@@ -150,11 +157,15 @@ it('refuses calls above the stream limit, and accepts new ones once a stream clo
   await using server = await startServer(methods, { streamsMax: 2 });
   using client = await RawClient.open(server.port);
 
-  client.send(...[1, 3, 5].map((id) => requestHead(id, '/s.S/Watch')));
-  expect(reasonOf(await client.next('reset', 5)).code).toBe(7);
+  client.send(...[1, 3, 5].map((id) => headersFrame(id, '/s.S/Watch')));
+  expect(parseErrorPayload(await client.next('reset', 5)).code).toBe(7);
 
-  client.send(number('reset', 1, 8), requestHead(7, '/s.S/Echo'), data(7, framed('a'), true));
-  expect((await client.next('data', 7)).payload).toEqual(framed('a'));
+  client.send(
+    numericFrame('reset', 1, 8),
+    headersFrame(7, '/s.S/Echo'),
+    dataFrame(7, withPrefix('a'), true),
+  );
+  expect((await client.next('data', 7)).payload).toEqual(withPrefix('a'));
 });
 
 it.each([
@@ -176,10 +187,10 @@ it('resets a stream that keeps sending without reading its responses', async () 
   });
   using client = await RawClient.open(server.port, Buffer.from('000400000000', 'hex'));
 
-  const message = data(1, framed(Buffer.alloc(16_000)));
-  client.send(requestHead(1, '/s.S/Chat'), ...Array<Buffer>(70).fill(message));
+  const message = dataFrame(1, withPrefix(Buffer.alloc(16_000)));
+  client.send(headersFrame(1, '/s.S/Chat'), ...Array<Buffer>(70).fill(message));
 
-  expect(reasonOf(await client.next('reset', 1)).code).toBe(3);
+  expect(parseErrorPayload(await client.next('reset', 1)).code).toBe(3);
 });
 
 it('pings a silent client, and disconnects it if it does not respond', async () => {
@@ -187,21 +198,21 @@ it('pings a silent client, and disconnects it if it does not respond', async () 
   const keepaliveOptions = { keepaliveIntervalMs: 10_000, keepaliveTimeoutMs: 1_000 };
   await using server = await startServer(methods, { clock, ...keepaliveOptions });
   using client = await RawClient.open(server.port);
-  await client.settled();
+  await client.roundTrip();
 
   await clock.advance(10_000);
   const serverPing = await client.next('ping');
-  client.send(frameOf(frameType.ping, frameFlag.ack, 0, serverPing.payload));
-  await client.settled();
+  client.send(buildFrame(frameType.ping, frameFlag.ack, 0, serverPing.payload));
+  await client.roundTrip();
   await clock.advance(9_000);
-  expect(client.seen()).not.toContain('ping 0');
+  expect(client.describeFrames()).not.toContain('ping 0');
 
   await clock.advance(1_000);
   await client.next('ping');
   await clock.advance(999);
   expect(client.socket.destroyed).toBe(false);
   await clock.advance(1);
-  await client.closed();
+  await client.waitForClose();
 });
 
 it('accepts no new calls after a drain, and closes after the last call', async () => {
@@ -211,24 +222,24 @@ it('accepts no new calls after a drain, and closes after the last call', async (
     '/s.S/Slow': { unary: () => new Promise<Buffer>((resolve) => (resolveSlowCall = resolve)) },
   });
   using client = await RawClient.open(server.port);
-  client.send(requestHead(1, '/s.S/Slow'), data(1, framed(''), true));
-  await client.settled();
+  client.send(headersFrame(1, '/s.S/Slow'), dataFrame(1, withPrefix(''), true));
+  await client.roundTrip();
 
   const drained = server.connections[0]!.drain();
-  expect(reasonOf(await client.next('goAway'))).toEqual({ code: 0, text: '' });
+  expect(parseErrorPayload(await client.next('goAway'))).toEqual({ code: 0, text: '' });
   const serverPing = await client.next('ping');
   // This call was already in transit when the client received the GOAWAY.
-  client.send(requestHead(3, '/s.S/Echo'), data(3, framed('taken'), true));
-  client.send(frameOf(frameType.ping, frameFlag.ack, 0, serverPing.payload));
-  expect((await client.next('data', 3)).payload).toEqual(framed('taken'));
+  client.send(headersFrame(3, '/s.S/Echo'), dataFrame(3, withPrefix('taken'), true));
+  client.send(buildFrame(frameType.ping, frameFlag.ack, 0, serverPing.payload));
+  expect((await client.next('data', 3)).payload).toEqual(withPrefix('taken'));
   const finalGoAway = await client.next('goAway');
   expect(finalGoAway.payload.readUInt32BE(0)).toBe(3);
-  client.send(requestHead(5, '/s.S/Echo'), data(5, framed(''), true));
-  await client.settled();
+  client.send(headersFrame(5, '/s.S/Echo'), dataFrame(5, withPrefix(''), true));
+  await client.roundTrip();
   resolveSlowCall(Buffer.from('slow'));
 
-  expect((await client.next('data', 1)).payload).toEqual(framed('slow'));
-  expect(client.seen()).toEqual(['headers 1']);
+  expect((await client.next('data', 1)).payload).toEqual(withPrefix('slow'));
+  expect(client.describeFrames()).toEqual(['headers 1']);
   await drained;
 });
 
@@ -236,10 +247,12 @@ it("Node's client loses no call when the connection is drained", async () => {
   await using server = await startServer({
     '/s.S/Late': { unary: (request) => Promise.resolve(request) },
   });
-  using client = nodeClient(server.port);
-  await call(client, '/s.S/Late', framed(''));
+  using client = connectNodeClient(server.port);
+  await sendGrpcCall(client, '/s.S/Late', withPrefix(''));
 
-  const calls = Array.from({ length: 50 }, () => call(client, '/s.S/Late', framed('a')));
+  const calls = Array.from({ length: 50 }, () =>
+    sendGrpcCall(client, '/s.S/Late', withPrefix('a')),
+  );
   const drained = server.connections[0]!.drain();
 
   const statuses = (await Promise.all(calls)).map(({ status }) => status);

@@ -5,12 +5,12 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { tellNotTested } from '@corral/kit/testing';
+import { reportNotTested } from '@corral/kit/testing';
 import { expect, it, onTestFinished } from 'vitest';
-import { framed, startServer } from './support/server.js';
+import { withPrefix, startServer } from './support/server.js';
 
 const hasH2load = spawnSync('h2load', ['--version']).status === 0;
-if (!hasH2load) tellNotTested('h2load is not installed: gRPC calls are not tested with it');
+if (!hasH2load) reportNotTested('h2load is not installed: gRPC calls are not tested with it');
 
 it.skipIf(!hasH2load).each(['/s.S/AtOnce', '/s.S/Later'])(
   'loses no call to %s with 4 connections and 16 concurrent calls each',
@@ -18,7 +18,7 @@ it.skipIf(!hasH2load).each(['/s.S/AtOnce', '/s.S/Later'])(
     const dir = mkdtempSync(join(tmpdir(), 'corral-h2load-'));
     onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
     const bodyFile = join(dir, 'body');
-    writeFileSync(bodyFile, framed('request'));
+    writeFileSync(bodyFile, withPrefix('request'));
     await using server = await startServer({
       '/s.S/AtOnce': { unary: (request) => request },
       '/s.S/Later': { unary: (request) => Promise.resolve(request) },
@@ -39,6 +39,6 @@ it.skipIf(!hasH2load).each(['/s.S/AtOnce', '/s.S/Later'])(
     ]);
 
     expect(stdout).toContain('3000 succeeded, 0 failed, 0 errored, 0 timeout');
-    expect(stdout).toContain(`(${3000 * framed('request').length}) data`);
+    expect(stdout).toContain(`(${3000 * withPrefix('request').length}) data`);
   },
 );

@@ -5,10 +5,10 @@ import { connect } from 'node:http2';
 import type { ClientHttp2Session } from 'node:http2';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { makeAuthority, opensslFound } from '@corral/kit/testing';
+import { createTestAuthority, hasOpenssl } from '@corral/kit/testing';
 import { expect, it, onTestFinished } from 'vitest';
 import type { HttpHandler, HttpRequest } from '../src/index.js';
-import { call, framed, nodeClient, startServer } from './support/server.js';
+import { sendGrpcCall, withPrefix, connectNodeClient, startServer } from './support/server.js';
 
 type HttpResult = { readonly headers: Record<string, unknown>; readonly body: string };
 
@@ -27,10 +27,10 @@ async function sendHttpRequest(
   return { headers, body: Buffer.concat(chunks).toString() };
 }
 
-it.skipIf(!opensslFound)('serves both gRPC and plain HTTP on a TLS port', async () => {
+it.skipIf(!hasOpenssl)('serves both gRPC and plain HTTP on a TLS port', async () => {
   const dir = mkdtempSync(join(tmpdir(), 'corral-grpc-'));
   onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
-  const authority = makeAuthority(dir);
+  const authority = createTestAuthority(dir);
   const pair = authority.issue('server');
   const requests: HttpRequest[] = [];
   await using server = await startServer(
@@ -47,7 +47,7 @@ it.skipIf(!opensslFound)('serves both gRPC and plain HTTP on a TLS port', async 
   const client = connect(`https://127.0.0.1:${server.port}`, { ca: readFileSync(authority.cert) });
   onTestFinished(() => client.destroy());
 
-  expect((await call(client, '/s.S/Echo', framed('safe'))).messages).toEqual(['safe']);
+  expect((await sendGrpcCall(client, '/s.S/Echo', withPrefix('safe'))).messages).toEqual(['safe']);
   const response = await sendHttpRequest(
     client,
     { ':method': 'POST', ':path': '/v3/kv/range?a=b', authorization: 'token' },
@@ -81,7 +81,7 @@ it('streams response chunks as they are produced, and stops when the client canc
     })(),
   });
   await using server = await startServer({}, { http });
-  using client = nodeClient(server.port);
+  using client = connectNodeClient(server.port);
   const request = client.request({ ':path': '/v3/watch' });
 
   const [first] = (await once(request, 'data')) as [Buffer];
@@ -103,7 +103,7 @@ it('delivers a large streamed response with long headers completely', async () =
     {},
     { http: () => ({ status: 200, headers, body: generateChunks() }) },
   );
-  using client = nodeClient(server.port);
+  using client = connectNodeClient(server.port);
 
   const response = await sendHttpRequest(client, { ':path': '/' });
 
@@ -122,7 +122,7 @@ it('returns 500 if the handler throws, 413 for an oversized body, and no body fo
       },
     },
   );
-  using client = nodeClient(server.port);
+  using client = connectNodeClient(server.port);
 
   expect((await sendHttpRequest(client, { ':path': '/fail' })).headers[':status']).toBe(500);
   const large = await sendHttpRequest(client, { ':method': 'POST', ':path': '/' }, 'x'.repeat(201));

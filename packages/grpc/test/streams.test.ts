@@ -3,8 +3,14 @@ import { ManualClock } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { GrpcError, grpcStatus } from '../src/index.js';
 import type { StreamCall } from '../src/index.js';
-import { RawClient, data, number, reasonOf, requestHead } from './support/raw-client.js';
-import { framed, startServer } from './support/server.js';
+import {
+  RawClient,
+  dataFrame,
+  numericFrame,
+  parseErrorPayload,
+  headersFrame,
+} from './support/raw-client.js';
+import { withPrefix, startServer } from './support/server.js';
 
 /** Returns a SETTINGS payload that sets the initial stream window to `bytes`. */
 function initialWindowSettings(bytes: number): Buffer {
@@ -24,14 +30,14 @@ it('keeps sending messages after the client half-closes', async () => {
   const { calls, method } = captureCalls();
   await using server = await startServer({ '/s.S/Watch': method });
   using client = await RawClient.open(server.port);
-  client.send(requestHead(1, '/s.S/Watch', {}, 1));
-  await client.settled();
+  client.send(headersFrame(1, '/s.S/Watch', {}, 1));
+  await client.roundTrip();
 
   calls[0]!.send(Buffer.from('event'));
-  expect((await client.next('data', 1)).payload).toEqual(framed('event'));
+  expect((await client.next('data', 1)).payload).toEqual(withPrefix('event'));
   calls[0]!.fail(grpcStatus.unavailable, 'etcdserver: server stopped');
 
-  const trailers = client.fieldsOf(await client.next('headers', 1));
+  const trailers = client.decodeFields(await client.next('headers', 1));
   expect(trailers).toEqual({ 'grpc-status': '14', 'grpc-message': 'etcdserver: server stopped' });
 });
 
@@ -39,21 +45,21 @@ it('applies backpressure when the stream window is exhausted, then calls onDrain
   const { calls, method } = captureCalls();
   await using server = await startServer({ '/s.S/Watch': method });
   using client = await RawClient.open(server.port, initialWindowSettings(20));
-  client.send(requestHead(1, '/s.S/Watch'));
-  await client.settled();
+  client.send(headersFrame(1, '/s.S/Watch'));
+  await client.roundTrip();
   const call = calls[0]!;
   let drainCount = 0;
   call.onDrain = () => (drainCount += 1);
 
   const sendResults = [call.send(Buffer.alloc(5)), call.send(Buffer.alloc(10, 'b'))];
-  await client.settled();
+  await client.roundTrip();
 
   expect(sendResults).toEqual([true, false]);
   expect((await client.next('data', 1)).payload).toHaveLength(10);
   expect((await client.next('data', 1)).payload).toHaveLength(10);
   expect(drainCount).toBe(0);
 
-  client.send(number('windowUpdate', 1, 100));
+  client.send(numericFrame('windowUpdate', 1, 100));
   expect((await client.next('data', 1)).payload).toEqual(Buffer.from('bbbbb'));
   expect(drainCount).toBe(1);
   expect(call.send(Buffer.alloc(5))).toBe(true);
@@ -63,17 +69,17 @@ it('resumes open streams when SETTINGS enlarges the window', async () => {
   const { calls, method } = captureCalls();
   await using server = await startServer({ '/s.S/Watch': method });
   using client = await RawClient.open(server.port, initialWindowSettings(0));
-  client.send(requestHead(1, '/s.S/Watch'));
-  await client.settled();
+  client.send(headersFrame(1, '/s.S/Watch'));
+  await client.roundTrip();
   calls[0]!.send(Buffer.from('event'));
   calls[0]!.end();
-  await client.settled();
-  expect(client.seen()).not.toContain('data 1');
+  await client.roundTrip();
+  expect(client.describeFrames()).not.toContain('data 1');
 
   client.send(Buffer.concat([Buffer.from('000006040000000000', 'hex'), initialWindowSettings(10)]));
 
-  expect((await client.next('data', 1)).payload).toEqual(framed('event'));
-  expect(client.fieldsOf(await client.next('headers', 1))).toEqual({ 'grpc-status': '0' });
+  expect((await client.next('data', 1)).payload).toEqual(withPrefix('event'));
+  expect(client.decodeFields(await client.next('headers', 1))).toEqual({ 'grpc-status': '0' });
 });
 
 it('sends a short event ahead of large queued responses', async () => {
@@ -83,19 +89,19 @@ it('sends a short event ahead of large queued responses', async () => {
     '/s.S/Range': { unary: () => Buffer.alloc(1_000_000) },
   });
   using client = await RawClient.open(server.port, initialWindowSettings(2_000_000));
-  client.send(requestHead(1, '/s.S/Watch'));
+  client.send(headersFrame(1, '/s.S/Watch'));
   for (const id of [3, 5, 7])
-    client.send(requestHead(id, '/s.S/Range'), data(id, framed(''), true));
-  await client.settled();
+    client.send(headersFrame(id, '/s.S/Range'), dataFrame(id, withPrefix(''), true));
+  await client.roundTrip();
   // 65,535 bytes of the responses have arrived, which exhausts the connection window.
   calls[0]!.send(Buffer.from('event'));
   client.frames.length = 0;
 
-  client.send(number('windowUpdate', 0, 100_000));
+  client.send(numericFrame('windowUpdate', 0, 100_000));
   await client.next('data', 1);
 
   expect(client.frames.length).toBeLessThan(10);
-  client.send(number('windowUpdate', 0, 10_000_000));
+  client.send(numericFrame('windowUpdate', 0, 10_000_000));
   for (const id of [3, 5, 7]) expect((await client.next('headers', id)).flags).toBe(5);
 });
 
@@ -105,7 +111,8 @@ it('interleaves the frames of large responses', async () => {
   });
   using client = await RawClient.open(server.port, initialWindowSettings(2_000_000));
 
-  for (const id of [1, 3]) client.send(requestHead(id, '/s.S/Range'), data(id, framed(''), true));
+  for (const id of [1, 3])
+    client.send(headersFrame(id, '/s.S/Range'), dataFrame(id, withPrefix(''), true));
   const order: number[] = [];
   while (order.length < 4) order.push((await client.next('data')).id);
 
@@ -128,9 +135,9 @@ it('stops sending to a client that does not read, and buffers little', async () 
     },
   });
   using client = await RawClient.open(server.port, initialWindowSettings(2 ** 31 - 1));
-  client.send(number('windowUpdate', 0, 2 ** 30));
+  client.send(numericFrame('windowUpdate', 0, 2 ** 30));
   client.socket.pause();
-  client.send(requestHead(1, '/s.S/Watch'));
+  client.send(headersFrame(1, '/s.S/Watch'));
 
   // Wait until the kernel's buffers of a few megabytes are full and sending stops.
   let previousBytes = -1;
@@ -159,10 +166,10 @@ it('keeps calling onDrain for messages larger than a frame, without input from t
     },
   });
   using client = await RawClient.open(server.port, initialWindowSettings(2 ** 31 - 1));
-  client.send(number('windowUpdate', 0, 2 ** 30), requestHead(1, '/s.S/Snapshot', {}, 1));
+  client.send(numericFrame('windowUpdate', 0, 2 ** 30), headersFrame(1, '/s.S/Snapshot', {}, 1));
 
   await client.next('headers', 1);
-  expect(client.fieldsOf(await client.next('headers', 1))).toEqual({ 'grpc-status': '0' });
+  expect(client.decodeFields(await client.next('headers', 1))).toEqual({ 'grpc-status': '0' });
 });
 
 it('calls onCancel once when the client resets a call or disconnects', async () => {
@@ -181,21 +188,21 @@ it('calls onCancel once when the client resets a call or disconnects', async () 
   const canceled: string[] = [];
   using client = await RawClient.open(server.port);
   client.send(
-    requestHead(1, '/s.S/Watch'),
-    requestHead(3, '/s.S/Slow'),
-    data(3, framed(''), true),
-    requestHead(5, '/s.S/Watch'),
+    headersFrame(1, '/s.S/Watch'),
+    headersFrame(3, '/s.S/Slow'),
+    dataFrame(3, withPrefix(''), true),
+    headersFrame(5, '/s.S/Watch'),
   );
-  await client.settled();
+  await client.roundTrip();
   for (const [index, call] of calls.entries()) call.onCancel = () => canceled.push(`${index}`);
 
-  client.send(number('reset', 1, 8), number('reset', 3, 8));
-  await client.settled();
+  client.send(numericFrame('reset', 1, 8), numericFrame('reset', 3, 8));
+  await client.roundTrip();
   expect(canceled).toEqual(['0', 'unary']);
   expect(calls[0]!.send(Buffer.alloc(1))).toBe(false);
   resolveSlowCall!();
-  await client.settled();
-  expect(client.seen().filter((frame) => /(headers|data) [13]/.test(frame))).toEqual([]);
+  await client.roundTrip();
+  expect(client.describeFrames().filter((frame) => /(headers|data) [13]/.test(frame))).toEqual([]);
 
   client.socket.destroy();
   while (canceled.length < 3) await new Promise((resolve) => setImmediate(resolve));
@@ -215,24 +222,26 @@ it('ends a call with DEADLINE_EXCEEDED when its deadline passes, and calls onCan
   );
   using client = await RawClient.open(server.port);
   client.send(
-    requestHead(1, '/s.S/Watch', { 'grpc-timeout': '2S' }),
-    requestHead(3, '/s.S/Never', { 'grpc-timeout': '1500m' }),
-    data(3, framed(''), true),
-    requestHead(5, '/s.S/Echo', { 'grpc-timeout': '1m' }),
-    data(5, framed(''), true),
+    headersFrame(1, '/s.S/Watch', { 'grpc-timeout': '2S' }),
+    headersFrame(3, '/s.S/Never', { 'grpc-timeout': '1500m' }),
+    dataFrame(3, withPrefix(''), true),
+    headersFrame(5, '/s.S/Echo', { 'grpc-timeout': '1m' }),
+    dataFrame(5, withPrefix(''), true),
   );
-  await client.settled();
+  await client.roundTrip();
   let cancelCount = 0;
   calls[0]!.onCancel = () => (cancelCount += 1);
   expect(calls[0]!.deadline).toBe(2_000);
 
   await clock.advance(1_600);
-  const first = client.fieldsOf(await client.next('headers', 3));
+  const first = client.decodeFields(await client.next('headers', 3));
   expect(first).toMatchObject({ 'grpc-status': '4', 'grpc-message': 'context deadline exceeded' });
   expect(cancelCount).toBe(0);
 
   await clock.advance(400);
-  expect(client.fieldsOf(await client.next('headers', 1))).toMatchObject({ 'grpc-status': '4' });
+  expect(client.decodeFields(await client.next('headers', 1))).toMatchObject({
+    'grpc-status': '4',
+  });
   expect(cancelCount).toBe(1);
 });
 
@@ -251,30 +260,34 @@ it('ends only the stream whose callback throws', async () => {
   });
   using client = await RawClient.open(server.port);
 
-  client.send(requestHead(1, '/s.S/Watch'), data(1, framed('a')));
-  client.send(requestHead(3, '/s.S/Watch'), data(3, framed('')));
+  client.send(headersFrame(1, '/s.S/Watch'), dataFrame(1, withPrefix('a')));
+  client.send(headersFrame(3, '/s.S/Watch'), dataFrame(3, withPrefix('')));
 
-  const first = client.fieldsOf(await client.next('headers', 1));
+  const first = client.decodeFields(await client.next('headers', 1));
   expect(first).toMatchObject({ 'grpc-status': '11', 'grpc-message': 'too far' });
   // The client has not half-closed, so the server resets the stream to stop further requests.
-  expect(reasonOf(await client.next('reset', 1)).code).toBe(0);
-  expect(client.fieldsOf(await client.next('headers', 3))).toMatchObject({ 'grpc-status': '13' });
+  expect(parseErrorPayload(await client.next('reset', 1)).code).toBe(0);
+  expect(client.decodeFields(await client.next('headers', 3))).toMatchObject({
+    'grpc-status': '13',
+  });
   expect(server.errors).toEqual([new TypeError('a bug')]);
   expect(notifications).toEqual(['canceled', 'told']);
 });
 
 it('withholds window updates for requests until the client reads its responses', async () => {
-  const largeMessage = framed(Buffer.alloc(16_000));
+  const largeMessage = withPrefix(Buffer.alloc(16_000));
   await using server = await startServer({
     '/s.S/Chat': { stream: (call) => (call.onMessage = () => void call.send(Buffer.alloc(10))) },
   });
   using client = await RawClient.open(server.port, initialWindowSettings(100));
-  client.send(requestHead(1, '/s.S/Chat'));
-  for (let count = 0; count < 40; count++) client.send(data(1, largeMessage));
-  await client.settled();
-  expect(client.seen()).not.toContain('windowUpdate 1');
+  client.send(headersFrame(1, '/s.S/Chat'));
+  for (let count = 0; count < 40; count++) client.send(dataFrame(1, largeMessage));
+  await client.roundTrip();
+  expect(client.describeFrames()).not.toContain('windowUpdate 1');
 
-  client.send(number('windowUpdate', 1, 10_000));
+  client.send(numericFrame('windowUpdate', 1, 10_000));
 
-  expect(reasonOf(await client.next('windowUpdate', 1)).code).toBe(40 * largeMessage.length);
+  expect(parseErrorPayload(await client.next('windowUpdate', 1)).code).toBe(
+    40 * largeMessage.length,
+  );
 });

@@ -3,13 +3,13 @@ import { randomBytes } from 'node:crypto';
 import { gzipSync } from 'node:zlib';
 import { expect, it } from 'vitest';
 import { GrpcError, grpcStatus } from '../src/index.js';
-import { call, framed, nodeClient, startServer } from './support/server.js';
+import { sendGrpcCall, withPrefix, connectNodeClient, startServer } from './support/server.js';
 
 /** Returns a gzipped gRPC message whose trailer declares `declaredLength` as the uncompressed size. */
 function gzipMessage(message: Buffer, declaredLength = message.length): Buffer {
   const body = gzipSync(message);
   body.writeUInt32LE(declaredLength, body.length - 4);
-  const framedBody = framed(body);
+  const framedBody = withPrefix(body);
   framedBody[0] = 1;
   return framedBody;
 }
@@ -18,9 +18,9 @@ const echo = { unary: (request: Buffer) => request };
 
 it('responds with headers, a message and status OK', async () => {
   await using server = await startServer({ '/s.S/Echo': echo });
-  using client = nodeClient(server.port);
+  using client = connectNodeClient(server.port);
 
-  const result = await call(client, '/s.S/Echo', framed('hello'));
+  const result = await sendGrpcCall(client, '/s.S/Echo', withPrefix('hello'));
 
   expect(result.messages).toEqual(['hello']);
   expect(result.headers).toMatchObject({
@@ -35,11 +35,11 @@ it('awaits asynchronous methods, and multiplexes many calls on one connection', 
     unary: (request: Buffer) => Promise.resolve(Buffer.from(`late ${request.toString()}`)),
   };
   await using server = await startServer({ '/s.S/Echo': echo, '/s.S/Late': asyncEcho });
-  using client = nodeClient(server.port);
+  using client = connectNodeClient(server.port);
 
   const results = await Promise.all(
     Array.from({ length: 200 }, (_, index) =>
-      call(client, index % 2 === 0 ? '/s.S/Echo' : '/s.S/Late', framed(String(index))),
+      sendGrpcCall(client, index % 2 === 0 ? '/s.S/Echo' : '/s.S/Late', withPrefix(String(index))),
     ),
   );
 
@@ -65,16 +65,16 @@ it('passes thrown and rejected GrpcErrors to the client, and hides other errors'
       },
     },
   });
-  using client = nodeClient(server.port);
+  using client = connectNodeClient(server.port);
 
-  const thrown = await call(client, '/s.S/Throws', framed(''));
+  const thrown = await sendGrpcCall(client, '/s.S/Throws', withPrefix(''));
   expect(thrown.status).toBe('5');
   expect(decodeURIComponent(thrown.message ?? '')).toBe(text);
-  expect(await call(client, '/s.S/Rejects', framed(''))).toMatchObject({
+  expect(await sendGrpcCall(client, '/s.S/Rejects', withPrefix(''))).toMatchObject({
     status: '14',
     message: 'later',
   });
-  expect(await call(client, '/s.S/Breaks', framed(''))).toMatchObject({
+  expect(await sendGrpcCall(client, '/s.S/Breaks', withPrefix(''))).toMatchObject({
     status: '13',
     message: 'internal error',
   });
@@ -91,9 +91,9 @@ it('passes the metadata and deadline to the method, and echoes the content type'
       },
     },
   });
-  using client = nodeClient(server.port);
+  using client = connectNodeClient(server.port);
 
-  const result = await call(client, '/s.S/Look', framed(''), {
+  const result = await sendGrpcCall(client, '/s.S/Look', withPrefix(''), {
     'content-type': 'application/grpc+proto',
     'grpc-timeout': '10S',
     token: 'abc.1',
@@ -108,9 +108,9 @@ it('handles a 2 MiB request in many frames, and a 20 MiB response', async () => 
   await using server = await startServer({
     '/s.S/Grow': { unary: (request) => Buffer.concat(Array<Buffer>(10).fill(request)) },
   });
-  using client = nodeClient(server.port);
+  using client = connectNodeClient(server.port);
 
-  const result = await call(client, '/s.S/Grow', framed(large));
+  const result = await sendGrpcCall(client, '/s.S/Grow', withPrefix(large));
 
   expect(result.status).toBe('0');
   expect(result.messages.map((message) => message.length)).toEqual([large.length * 10]);
@@ -118,13 +118,13 @@ it('handles a 2 MiB request in many frames, and a 20 MiB response', async () => 
 
 it('accepts gzip messages in one frame or many', async () => {
   await using server = await startServer({ '/s.S/Echo': echo });
-  using client = nodeClient(server.port);
+  using client = connectNodeClient(server.port);
   const texts = ['', 'short', randomBytes(100_000).toString('hex')];
 
   const results = [];
   for (const text of texts) {
     const headers = { 'grpc-encoding': 'gzip' };
-    results.push(await call(client, '/s.S/Echo', gzipMessage(Buffer.from(text)), headers));
+    results.push(await sendGrpcCall(client, '/s.S/Echo', gzipMessage(Buffer.from(text)), headers));
   }
 
   expect(results.map(({ status, messages }) => [status, messages.map(String)])).toEqual(
@@ -134,25 +134,25 @@ it('accepts gzip messages in one frame or many', async () => {
 
 it('rejects an invalid gzip message with the reason', async () => {
   await using server = await startServer({ '/s.S/Echo': echo });
-  using client = nodeClient(server.port);
+  using client = connectNodeClient(server.port);
 
   const body = Buffer.from([1, 0, 0, 0, 3, 1, 2, 3]);
-  const result = await call(client, '/s.S/Echo', body, { 'grpc-encoding': 'gzip' });
+  const result = await sendGrpcCall(client, '/s.S/Echo', body, { 'grpc-encoding': 'gzip' });
 
   expect(result.status).toBe('13');
   expect(result.message).toMatch(/^grpc: failed to decompress the received message: incorrect/);
 });
 
 it.each([
-  ['an unknown method', '/s.S/Foo', framed(''), {}, '12', 'unknown method Foo for service s.S'],
-  ['an unknown service', '/s.T/Foo', framed(''), {}, '12', 'unknown service s.T'],
-  ['a malformed path', '/foo', framed(''), {}, '12', 'malformed method name: "/foo"'],
+  ['an unknown method', '/s.S/Foo', withPrefix(''), {}, '12', 'unknown method Foo for service s.S'],
+  ['an unknown service', '/s.T/Foo', withPrefix(''), {}, '12', 'unknown service s.T'],
+  ['a malformed path', '/foo', withPrefix(''), {}, '12', 'malformed method name: "/foo"'],
   ['a call without a message', '/s.S/Echo', '', {}, '2', 'EOF'],
-  ['a truncated message', '/s.S/Echo', framed('abc').subarray(0, 6), {}, '2', 'unexpected EOF'],
+  ['a truncated message', '/s.S/Echo', withPrefix('abc').subarray(0, 6), {}, '2', 'unexpected EOF'],
   [
     'a message above the limit',
     '/s.S/Echo',
-    framed(Buffer.alloc(101)),
+    withPrefix(Buffer.alloc(101)),
     {},
     '8',
     'grpc: received message larger than max (101 vs. 100)',
@@ -192,7 +192,7 @@ it.each([
   [
     'an HTTP method other than POST',
     '/s.S/Echo',
-    framed(''),
+    withPrefix(''),
     { ':method': 'PUT' },
     '13',
     'Received a HEADERS frame with :method "PUT" which should be POST',
@@ -200,17 +200,19 @@ it.each([
   [
     'a malformed grpc-timeout',
     '/s.S/Echo',
-    framed(''),
+    withPrefix(''),
     { 'grpc-timeout': 'abc' },
     '13',
     'malformed grpc-timeout: "abc"',
   ],
 ])("rejects %s with etcd's error message", async (_label, path, body, headers, status, message) => {
   await using server = await startServer({ '/s.S/Echo': echo }, { messageBytesMax: 100 });
-  using client = nodeClient(server.port);
+  using client = connectNodeClient(server.port);
 
-  const result = await call(client, path, Buffer.from(body), headers);
+  const result = await sendGrpcCall(client, path, Buffer.from(body), headers);
 
   expect(result).toMatchObject({ status, message });
-  expect((await call(client, '/s.S/Echo', framed('still here'))).messages).toEqual(['still here']);
+  expect((await sendGrpcCall(client, '/s.S/Echo', withPrefix('still here'))).messages).toEqual([
+    'still here',
+  ]);
 });

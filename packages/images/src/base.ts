@@ -1,6 +1,6 @@
 // An image with Node and apt to build on, where a registry or someone else made one.
 import type Docker from 'dockerode';
-import { ClusterError, shellWord } from '@corral/kit';
+import { ClusterError, shellQuote } from '@corral/kit';
 import { createContainer } from './engine/create.js';
 import type { Engine } from './engine/engine.js';
 import { engineMessage, statusOf } from './engine/engine.js';
@@ -24,7 +24,7 @@ export async function readBase(engine: Engine, name: string): Promise<Base> {
   if (image === undefined) {
     throw new ClusterError('E_IMAGE_MISSING', `the base image ${name} is not on this machine`, {
       remedies: [
-        `corral image build --base ${shellWord(name)} --pull`,
+        `corral image build --base ${shellQuote(name)} --pull`,
         'corral image build  # needs mmdebstrap, but no registry',
       ],
     });

@@ -2,7 +2,7 @@
 import { createReadStream, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { makeTemporary } from '@corral/kit/temporary';
+import { makeTempDir } from '@corral/kit/temporary';
 import type { Pack } from './tar.js';
 import { cliTree } from './cli-tree.js';
 import { hasInstallation, madeOnRoot } from './names.js';
@@ -41,7 +41,7 @@ export async function bundlePrograms(
   if (isPackage(options.folder)) {
     return { folder: join(options.folder, 'dist'), [Symbol.dispose]: () => undefined };
   }
-  const out = makeTemporary();
+  const out = makeTempDir();
   const remove = (): void => rmSync(out, { recursive: true, force: true });
   const tool = join(options.folder, 'tools', 'bundle.js');
   const words = [tool, '--out', join(out, programsFolder), ...names];

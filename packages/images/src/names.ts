@@ -1,6 +1,6 @@
 // The images of Corral by name, their tags and their labels.
-import { componentImages, ownPrograms, programsAt } from '@corral/kit';
-import type { OwnProgram } from '@corral/kit';
+import { componentImages, builtinPrograms, programNamesIn } from '@corral/kit';
+import type { BuiltinProgram } from '@corral/kit';
 
 export const imageTargets = ['node', ...componentImages, 'cli', 'cluster'] as const;
 
@@ -19,8 +19,8 @@ export const rootName = 'root';
 
 /** An image holds them as one file each. */
 export function programsOf(target: ImageTarget): readonly string[] {
-  if (target === 'node') return programsAt('everywhere');
-  return ownPrograms.flatMap(({ name, image, aloneIn }: OwnProgram) =>
+  if (target === 'node') return programNamesIn('everywhere');
+  return builtinPrograms.flatMap(({ name, image, aloneIn }: BuiltinProgram) =>
     image === target || aloneIn === target ? [name] : [],
   );
 }

@@ -7,8 +7,8 @@ import { chmodSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import type { Readable } from 'node:stream';
-import { ClusterError, findTool, systemFolders } from '@corral/kit';
-import { makeTemporary, removeTemporary } from '@corral/kit/temporary';
+import { ClusterError, findTool, systemBinDirs } from '@corral/kit';
+import { makeTempDir, removeTempDir } from '@corral/kit/temporary';
 import type { Engine } from './engine/engine.js';
 import { engineMessage } from './engine/engine.js';
 import type { Base } from './base.js';
@@ -119,7 +119,7 @@ export async function makeRootImage(
   maker: Maker,
   options: MakeOptions,
 ): Promise<void> {
-  const folder = makeTemporary();
+  const folder = makeTempDir();
   // apt fetches as a user of its own.
   chmodSync(folder, 0o755);
   try {
@@ -129,7 +129,7 @@ export async function makeRootImage(
         : await startDebootstrap(maker.path, system, options, folder);
     await importImage(engine, system, running, options);
   } finally {
-    await removeTemporary(folder);
+    await removeTempDir(folder);
   }
 }
 
@@ -160,7 +160,7 @@ function included({ packages }: RootSystem): readonly string[] {
 
 /** Scripts of packages look for what Debian has, not for what a user put in front of it. */
 function maker(options: MakeOptions, words: readonly string[]): ToolRequest {
-  return { ...options, program: 'env', words: [`PATH=${systemFolders.join(':')}`, ...words] };
+  return { ...options, program: 'env', words: [`PATH=${systemBinDirs.join(':')}`, ...words] };
 }
 
 async function startDebootstrap(

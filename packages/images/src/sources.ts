@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { ClusterError, ownPrograms, systemErrorCode } from '@corral/kit';
+import { ClusterError, builtinPrograms, systemErrorCode } from '@corral/kit';
 import { shippedFiles, shippedUnits } from './shipped.js';
 import { hasInstallation, madeOnRoot, programsOf } from './names.js';
 import type { ImageTarget } from './names.js';
@@ -107,7 +107,9 @@ export function isOfPrograms(target: ImageTarget, path: string): boolean {
 export function packagesOf(target: ImageTarget, folder: string): readonly string[] {
   const programs = programsOf(target);
   // `corral` starts our programs on process nodes.
-  const own = ownPrograms.filter(({ name }) => hasInstallation(target) || programs.includes(name));
+  const own = builtinPrograms.filter(
+    ({ name }) => hasInstallation(target) || programs.includes(name),
+  );
   const tools = hasInstallation(target) ? ['cli', 'dashboard'] : [];
   return withNeeds([...tools, ...own.map((one) => one.package)], folder);
 }

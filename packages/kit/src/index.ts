@@ -1,31 +1,47 @@
 // The public API of the kit package.
 
 // errors
-export { CodedError, argumentsMessage, errorMessage, systemErrorCode } from './errors/errors.js';
+export {
+  CodedError,
+  parseArgsErrorMessage,
+  errorMessage,
+  systemErrorCode,
+} from './errors/errors.js';
 export type { CodedErrorOptions } from './errors/errors.js';
-export { ClusterError, exitCodes, isCode } from './errors/cluster-error.js';
+export { ClusterError, exitCodes, hasErrorCode } from './errors/cluster-error.js';
 export type { ClusterErrorCode } from './errors/cluster-error.js';
-export { asGiven, joined } from './errors/remedies.js';
-export type { Advice, Hint, NameFlag, Remedy } from './errors/remedies.js';
+export { uncheckedRemedy, joinRemedies } from './errors/remedies.js';
+export type { CommandTemplate, Hint, NameFlag, Remedy } from './errors/remedies.js';
 // text
 export { TextEncodingError, decodeText } from './text/decode-text.js';
 export {
-  counted,
+  pluralize,
   escapeControls,
-  helpColumns,
-  quotedWord,
-  shellWord,
+  formatHelpColumns,
+  quoteUnitFileWord,
+  shellQuote,
   withoutPassword,
 } from './text/words.js';
-export { hasRawBytes, percentEncoded, rawText, rawTextBytes } from './text/raw-text.js';
-export { readableLine } from './text/log-line.js';
+export {
+  hasRawBytes,
+  percentEncodeRawText,
+  decodeRawText,
+  encodeRawText,
+} from './text/raw-text.js';
+export { formatLogLine } from './text/log-line.js';
 export { LineSplitter } from './text/line-splitter.js';
 export type { SplitLine } from './text/line-splitter.js';
-export { nearestName, typingMistakes } from './text/nearest-name.js';
-export { milliseconds, parseDuration } from './text/duration.js';
+export { nearestName, editDistance } from './text/nearest-name.js';
+export { toMilliseconds, parseDuration } from './text/duration.js';
 export type { Duration } from './text/duration.js';
 // seams: time, randomness and logging, which tests replace
-export { everyWith, setAwakeTimer, sleepWith, systemClock, uptimeMs } from './seams/clock.js';
+export {
+  everyUsingTimer,
+  setAwakeTimer,
+  sleepUsingTimer,
+  systemClock,
+  uptimeMs,
+} from './seams/clock.js';
 export type { Clock, Timer } from './seams/clock.js';
 export { randomPrng, seededPrng } from './seams/prng.js';
 export type { Prng } from './seams/prng.js';
@@ -33,7 +49,7 @@ export { jsonLogger, pathForLog, silentLogger } from './seams/log.js';
 export type { LogFields, LogLevel, Logger } from './seams/log.js';
 // retries and long-running work
 export { PollTimeoutError, backoff, poll } from './work/retry.js';
-export { Rounds } from './work/rounds.js';
+export { PeriodicTask } from './work/rounds.js';
 export type { Step } from './work/step.js';
 // files
 export { extendCrc32c } from './files/crc32c.js';
@@ -46,56 +62,67 @@ export {
 } from './files/limited.js';
 export { replaceFile } from './files/replace-file.js';
 // the host machine, its programs and the current process
-export { defaultInterface, ownHome, ownMachineId, ownUserId } from './machine/identity.js';
+export {
+  defaultInterface,
+  homeDirectory,
+  localMachineId,
+  currentUserId,
+} from './machine/identity.js';
 export {
   etcdShimDirectory,
-  exitCodeOf,
+  waitForExitCode,
   findTool,
   isAlive,
-  showsProcesses,
-  systemFolders,
+  hasProcFs,
+  systemBinDirs,
 } from './machine/programs.js';
-export { ownVariables, ownWords, startableWords } from './machine/raw-words.js';
-export { isMarked, withMarks } from './machine/etcdctl-variables.js';
-export { HeldPipeError, heldPipeVariable, joinOwner } from './machine/held-pipe.js';
+export { readRawEnv, readRawArgs, toSpawnableArgs } from './machine/raw-words.js';
+export { isSetByCorral, withMarkerVariables } from './machine/etcdctl-variables.js';
+export { HeldPipeError, heldPipeVariable, connectToOwner } from './machine/held-pipe.js';
 export type { Readiness } from './machine/held-pipe.js';
 export {
   Counter,
-  Durations,
+  DurationHistogram,
   descriptorsMax,
-  doublingBounds,
-  processFigures,
+  exponentialBuckets,
+  collectProcessMetrics,
   renderFamily,
 } from './machine/metrics.js';
 export type { Labels } from './machine/metrics.js';
 // listening and dialing
-export { drained } from './net/drained.js';
-export { clientNumber, dialMapFrom, dialVariable, homeFrom, hostHere } from './net/dial.js';
-export type { DialMap, Dialling } from './net/dial.js';
+export { waitForDrain } from './net/drained.js';
 export {
-  bracketed,
+  externalClientNumber,
+  createDialMap,
+  dialVariable,
+  parseNodeAddress,
+  resolveLocalHost,
+} from './net/dial.js';
+export type { DialMap, DialOptions } from './net/dial.js';
+export {
+  bracketHost,
   listenBacklog,
-  networkOf,
-  schemaless,
-  serverIdentity,
-  unbracketed,
+  clientNetworkKey,
+  noSchemaController,
+  serverIdentityOptions,
+  unbracketHost,
 } from './net/hosts.js';
 export { blockPortsMax, claimPortBlock } from './net/port-block.js';
-export { Listener, localhostAt } from './net/listener.js';
+export { Listener, localhostAddresses } from './net/listener.js';
 export type { ListenAddress } from './net/listener.js';
 export { resetConnection } from './net/reset.js';
-export { refusalOfVisit } from './net/visitors.js';
-export type { Visit } from './net/visitors.js';
-export { Connections, ownDescriptors } from './net/connections.js';
+export { checkHostAndOrigin } from './net/visitors.js';
+export type { OriginHeaders } from './net/visitors.js';
+export { ConnectionTracker, reservedDescriptors } from './net/connections.js';
 export { memberProbePath, parseMemberProbe } from './net/member-probe.js';
 export type { MemberProbe } from './net/member-probe.js';
 export { memoryConnection } from './net/memory-connection.js';
-export { Protocols } from './net/protocols.js';
-export type { TakeHttp2 } from './net/protocols.js';
-export { asksForWebSocket, takeConnection } from './net/take-connection.js';
-export { takeRawLines } from './net/raw-lines.js';
-export { WholeRequests, giveToNode, inFrontOfNode } from './net/whole-requests.js';
-export type { WholeRequest } from './net/whole-requests.js';
+export { ProtocolDetector } from './net/protocols.js';
+export type { Http2Handler } from './net/protocols.js';
+export { isWebSocketRequest, hijackConnection } from './net/take-connection.js';
+export { acceptRawRequestLines } from './net/raw-lines.js';
+export { FastPathParser, passToNodeServer, interceptConnections } from './net/whole-requests.js';
+export type { FastPathRequest } from './net/whole-requests.js';
 // RPC between Corral's programs
 export {
   CallError,
@@ -103,15 +130,15 @@ export {
   /** The former name of `CallParams`. */
   CallParams as Words,
   UnprovenError,
-  callMax,
+  callLengthMax,
   sendCall,
   serveCalls,
 } from './net/calls.js';
 export type {
-  AnswerLine,
+  ResponseLine,
   Call,
   CallContext,
-  CallForm,
+  CallCodec,
   CallHandler,
   CallServer,
 } from './net/calls.js';
@@ -122,8 +149,8 @@ export { trustedCertificates } from './tls/trust.js';
 export {
   certificateBlocks,
   isWeaklySigned,
-  leniency,
-  pairProblem,
+  legacyCipherOptions,
+  checkKeyPair,
   readPemFile,
 } from './tls/pem.js';
 export { readClientTls } from './tls/client-tls.js';
@@ -134,13 +161,216 @@ export type { TlsFileNames, TlsProtocol, TlsFilesOptions } from './tls/tls-files
 export { goFlagsMessage, parseGoBoolean, parseGoFlags } from './go/flags.js';
 export type { GoFlags, GoFlagsProblem } from './go/flags.js';
 export {
-  goDuration,
+  formatGoDuration,
   goJson,
   parseGoDuration,
   parseGoInteger,
   parseGoUnsigned,
 } from './go/values.js';
 // the programs that Corral ships
-export { componentImages, componentNames, ownPrograms, programsAt } from './bundle/own-programs.js';
-export type { OwnProgram, Renewal } from './bundle/own-programs.js';
+export {
+  componentImages,
+  componentNames,
+  builtinPrograms,
+  programNamesIn,
+} from './bundle/own-programs.js';
+export type { BuiltinProgram, ReloadStrategy } from './bundle/own-programs.js';
 export { packageNames } from './bundle/package-names.js';
+
+// Deprecated aliases for names that earlier releases exported.
+export {
+  /** @deprecated Use `parseArgsErrorMessage`. */
+  parseArgsErrorMessage as argumentsMessage,
+} from './errors/errors.js';
+export {
+  /** @deprecated Use `hasErrorCode`. */
+  hasErrorCode as isCode,
+} from './errors/cluster-error.js';
+export {
+  /** @deprecated Use `uncheckedRemedy`. */
+  uncheckedRemedy as asGiven,
+  /** @deprecated Use `joinRemedies`. */
+  joinRemedies as joined,
+  /** @deprecated Use `CommandTemplate`. */
+  type CommandTemplate as Advice,
+} from './errors/remedies.js';
+export {
+  /** @deprecated Use `pluralize`. */
+  pluralize as counted,
+  /** @deprecated Use `formatHelpColumns`. */
+  formatHelpColumns as helpColumns,
+  /** @deprecated Use `quoteUnitFileWord`. */
+  quoteUnitFileWord as quotedWord,
+  /** @deprecated Use `shellQuote`. */
+  shellQuote as shellWord,
+} from './text/words.js';
+export {
+  /** @deprecated Use `percentEncodeRawText`. */
+  percentEncodeRawText as percentEncoded,
+  /** @deprecated Use `decodeRawText`. */
+  decodeRawText as rawText,
+  /** @deprecated Use `encodeRawText`. */
+  encodeRawText as rawTextBytes,
+} from './text/raw-text.js';
+export {
+  /** @deprecated Use `formatLogLine`. */
+  formatLogLine as readableLine,
+} from './text/log-line.js';
+export {
+  /** @deprecated Use `editDistance`. */
+  editDistance as typingMistakes,
+} from './text/nearest-name.js';
+export {
+  /** @deprecated Use `toMilliseconds`. */
+  toMilliseconds as milliseconds,
+} from './text/duration.js';
+export {
+  /** @deprecated Use `everyUsingTimer`. */
+  everyUsingTimer as everyWith,
+  /** @deprecated Use `sleepUsingTimer`. */
+  sleepUsingTimer as sleepWith,
+} from './seams/clock.js';
+export {
+  /** @deprecated Use `PeriodicTask`. */
+  PeriodicTask as Rounds,
+} from './work/rounds.js';
+export {
+  /** @deprecated Use `homeDirectory`. */
+  homeDirectory as ownHome,
+  /** @deprecated Use `localMachineId`. */
+  localMachineId as ownMachineId,
+  /** @deprecated Use `currentUserId`. */
+  currentUserId as ownUserId,
+} from './machine/identity.js';
+export {
+  /** @deprecated Use `waitForExitCode`. */
+  waitForExitCode as exitCodeOf,
+  /** @deprecated Use `hasProcFs`. */
+  hasProcFs as showsProcesses,
+  /** @deprecated Use `systemBinDirs`. */
+  systemBinDirs as systemFolders,
+} from './machine/programs.js';
+export {
+  /** @deprecated Use `readRawEnv`. */
+  readRawEnv as ownVariables,
+  /** @deprecated Use `readRawArgs`. */
+  readRawArgs as ownWords,
+  /** @deprecated Use `toSpawnableArgs`. */
+  toSpawnableArgs as startableWords,
+} from './machine/raw-words.js';
+export {
+  /** @deprecated Use `isSetByCorral`. */
+  isSetByCorral as isMarked,
+  /** @deprecated Use `withMarkerVariables`. */
+  withMarkerVariables as withMarks,
+} from './machine/etcdctl-variables.js';
+export {
+  /** @deprecated Use `connectToOwner`. */
+  connectToOwner as joinOwner,
+} from './machine/held-pipe.js';
+export {
+  /** @deprecated Use `DurationHistogram`. */
+  DurationHistogram as Durations,
+  /** @deprecated Use `exponentialBuckets`. */
+  exponentialBuckets as doublingBounds,
+  /** @deprecated Use `collectProcessMetrics`. */
+  collectProcessMetrics as processFigures,
+} from './machine/metrics.js';
+export {
+  /** @deprecated Use `waitForDrain`. */
+  waitForDrain as drained,
+} from './net/drained.js';
+export {
+  /** @deprecated Use `externalClientNumber`. */
+  externalClientNumber as clientNumber,
+  /** @deprecated Use `createDialMap`. */
+  createDialMap as dialMapFrom,
+  /** @deprecated Use `parseNodeAddress`. */
+  parseNodeAddress as homeFrom,
+  /** @deprecated Use `resolveLocalHost`. */
+  resolveLocalHost as hostHere,
+  /** @deprecated Use `DialOptions`. */
+  type DialOptions as Dialling,
+} from './net/dial.js';
+export {
+  /** @deprecated Use `bracketHost`. */
+  bracketHost as bracketed,
+  /** @deprecated Use `clientNetworkKey`. */
+  clientNetworkKey as networkOf,
+  /** @deprecated Use `noSchemaController`. */
+  noSchemaController as schemaless,
+  /** @deprecated Use `serverIdentityOptions`. */
+  serverIdentityOptions as serverIdentity,
+  /** @deprecated Use `unbracketHost`. */
+  unbracketHost as unbracketed,
+} from './net/hosts.js';
+export {
+  /** @deprecated Use `localhostAddresses`. */
+  localhostAddresses as localhostAt,
+} from './net/listener.js';
+export {
+  /** @deprecated Use `checkHostAndOrigin`. */
+  checkHostAndOrigin as refusalOfVisit,
+  /** @deprecated Use `OriginHeaders`. */
+  type OriginHeaders as Visit,
+} from './net/visitors.js';
+export {
+  /** @deprecated Use `ConnectionTracker`. */
+  ConnectionTracker as Connections,
+  /** @deprecated Use `reservedDescriptors`. */
+  reservedDescriptors as ownDescriptors,
+} from './net/connections.js';
+export {
+  /** @deprecated Use `ProtocolDetector`. */
+  ProtocolDetector as Protocols,
+  /** @deprecated Use `Http2Handler`. */
+  type Http2Handler as TakeHttp2,
+} from './net/protocols.js';
+export {
+  /** @deprecated Use `isWebSocketRequest`. */
+  isWebSocketRequest as asksForWebSocket,
+  /** @deprecated Use `hijackConnection`. */
+  hijackConnection as takeConnection,
+} from './net/take-connection.js';
+export {
+  /** @deprecated Use `acceptRawRequestLines`. */
+  acceptRawRequestLines as takeRawLines,
+} from './net/raw-lines.js';
+export {
+  /** @deprecated Use `FastPathParser`. */
+  FastPathParser as WholeRequests,
+  /** @deprecated Use `passToNodeServer`. */
+  passToNodeServer as giveToNode,
+  /** @deprecated Use `interceptConnections`. */
+  interceptConnections as inFrontOfNode,
+  /** @deprecated Use `FastPathRequest`. */
+  type FastPathRequest as WholeRequest,
+} from './net/whole-requests.js';
+export {
+  /** @deprecated Use `callLengthMax`. */
+  callLengthMax as callMax,
+  /** @deprecated Use `ResponseLine`. */
+  type ResponseLine as AnswerLine,
+  /** @deprecated Use `CallCodec`. */
+  type CallCodec as CallForm,
+} from './net/calls.js';
+export {
+  /** @deprecated Use `legacyCipherOptions`. */
+  legacyCipherOptions as leniency,
+  /** @deprecated Use `checkKeyPair`. */
+  checkKeyPair as pairProblem,
+} from './tls/pem.js';
+export {
+  /** @deprecated Use `formatGoDuration`. */
+  formatGoDuration as goDuration,
+} from './go/values.js';
+export {
+  /** @deprecated Use `builtinPrograms`. */
+  builtinPrograms as ownPrograms,
+  /** @deprecated Use `programNamesIn`. */
+  programNamesIn as programsAt,
+  /** @deprecated Use `BuiltinProgram`. */
+  type BuiltinProgram as OwnProgram,
+  /** @deprecated Use `ReloadStrategy`. */
+  type ReloadStrategy as Renewal,
+} from './bundle/own-programs.js';

@@ -1,6 +1,22 @@
 // The browser-safe part of the API. Nothing exported here depends on Node.
-export { joined } from './errors/remedies.js';
+export { joinRemedies } from './errors/remedies.js';
 export type { NameFlag, Remedy } from './errors/remedies.js';
-export { lineParts } from './text/log-line.js';
-export type { LineParts } from './text/log-line.js';
-export { escapeControls, shellWord } from './text/words.js';
+export { splitLogLine } from './text/log-line.js';
+export type { LogLineParts } from './text/log-line.js';
+export { escapeControls, shellQuote } from './text/words.js';
+
+// Deprecated aliases for names that earlier releases exported.
+export {
+  /** @deprecated Use `joinRemedies`. */
+  joinRemedies as joined,
+} from './errors/remedies.js';
+export {
+  /** @deprecated Use `splitLogLine`. */
+  splitLogLine as lineParts,
+  /** @deprecated Use `LogLineParts`. */
+  type LogLineParts as LineParts,
+} from './text/log-line.js';
+export {
+  /** @deprecated Use `shellQuote`. */
+  shellQuote as shellWord,
+} from './text/words.js';

@@ -1,9 +1,27 @@
 // Entry point for backups, and for importing and exporting etcd data. Callers load it on demand.
 export { backUpNewest } from './backup/backup.js';
-export { writeEtcdFolder, writeForEtcd } from './etcd-data/for-etcd.js';
+export { writeEtcdDataDir, writeForEtcd } from './etcd-data/for-etcd.js';
 export type { EtcdFiles } from './etcd-data/for-etcd.js';
-export { bringData } from './etcd-data/bring-data.js';
-export type { BroughtData, BroughtFacts } from './etcd-data/bring-data.js';
+export { importData } from './etcd-data/bring-data.js';
+export type { ImportedData, ImportSummary } from './etcd-data/bring-data.js';
 export { EtcdDataError } from './etcd-data/errors.js';
 export type { EtcdDataErrorCode } from './etcd-data/errors.js';
-export type { NewEtcd } from './etcd-data/write-member.js';
+export type { NewEtcdMember } from './etcd-data/write-member.js';
+
+// Deprecated aliases for names that earlier releases exported.
+export {
+  /** @deprecated Use `writeEtcdDataDir`. */
+  writeEtcdDataDir as writeEtcdFolder,
+} from './etcd-data/for-etcd.js';
+export {
+  /** @deprecated Use `importData`. */
+  importData as bringData,
+  /** @deprecated Use `ImportedData`. */
+  type ImportedData as BroughtData,
+  /** @deprecated Use `ImportSummary`. */
+  type ImportSummary as BroughtFacts,
+} from './etcd-data/bring-data.js';
+export type {
+  /** @deprecated Use `NewEtcdMember`. */
+  NewEtcdMember as NewEtcd,
+} from './etcd-data/write-member.js';

@@ -1,6 +1,6 @@
 // The `etcd` program: a server with the flags of etcd 3.6.
 import { decodeText, errorMessage, readLimited } from '@corral/kit';
-import { configFileOf } from '@corral/server-kit';
+import { findConfigFile } from '@corral/server-kit';
 import type { ConfigFile } from '@corral/server-kit';
 import { etcd } from './config/flags.js';
 import { runServer } from './server-main.js';
@@ -22,7 +22,7 @@ async function main(): Promise<void> {
     process.stderr.write(`etcd ${args[0] ?? ''} is not supported: ${alternative}\n`);
     process.exit(2);
   }
-  const path = configFileOf(etcd, args, process.env);
+  const path = findConfigFile(etcd, args, process.env);
   await runServer(etcd, path === undefined ? undefined : await loadConfigFile(path));
 }
 

@@ -15,7 +15,7 @@ const pollIntervalMs = 500;
  * Applies for the rest of the process. V8 accepts only a percentage, so it is adjusted as the heap
  * size changes.
  */
-export function keepHeapRoom(clock: Clock): void {
+export function tuneHeapGrowth(clock: Clock): void {
   let currentPercent = 0;
   const setPercent = (percent: number): void => {
     if (percent !== currentPercent) setFlagsFromString(`--heap-growing-percent=${percent}`);

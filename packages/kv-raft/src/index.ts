@@ -2,8 +2,14 @@
 export { startEmbeddedStore } from './embedded.js';
 export type { EmbeddedStore } from './embedded.js';
 export { startMember } from './server.js';
-export type { BecomesProxy, RunningMember } from './server.js';
+export type { ProxyFallback, RunningMember } from './server.js';
 export type { StartOptions } from './bootstrap/start-options.js';
 export { readConfig } from './config/config.js';
 export type { Failover } from './config/failover.js';
 export type { ConfigResult, ServerConfig } from './config/config.js';
+
+// Deprecated aliases for names that earlier releases exported.
+export type {
+  /** @deprecated Use `ProxyFallback`. */
+  ProxyFallback as BecomesProxy,
+} from './server.js';

@@ -5,7 +5,7 @@ import type { Clock } from '@corral/kit';
 import type { Failover } from './config/failover.js';
 import { EtcdServer } from './member/etcd-server.js';
 import type { EtcdServerOptions } from './member/etcd-server-options.js';
-import { requestMsMax } from './member/limits.js';
+import { requestTimeoutMs } from './member/limits.js';
 import { createApp } from './api/v2/app.js';
 import type { App, AppOptions } from './api/v2/app.js';
 import type { V3Service } from './api/v2/v3-service.js';
@@ -31,10 +31,10 @@ const pollIntervalMs = 5;
 
 /** Returns how long in-flight requests may take after a member is told to stop. */
 export function stopGraceMs(failover: Failover, electionTimeoutMs: number): number {
-  return failover === 'quick' ? quickGraceMs : requestMsMax(electionTimeoutMs);
+  return failover === 'quick' ? quickGraceMs : requestTimeoutMs(electionTimeoutMs);
 }
 
-export type MemberLifeOptions = {
+export type MemberLifecycleOptions = {
   readonly server: EtcdServerOptions;
   readonly app: Omit<AppOptions, 'backend' | 'clock' | 'v3'>;
   readonly makeV3?: ((backend: Backend) => V3Service) | undefined;
@@ -47,19 +47,21 @@ export type MemberLifeOptions = {
 const noop = (): void => undefined;
 const asyncNoop = (): Promise<void> => Promise.resolve();
 
-export class MemberLife {
+export class MemberLifecycle {
   readonly server: EtcdServer;
   readonly app: App;
   readonly v3: V3Service | undefined;
   readonly #storage: EtcdServerOptions['storage'];
-  readonly #listenerHooks: Required<Pick<MemberLifeOptions, 'refuseClients' | 'closeListeners'>>;
+  readonly #listenerHooks: Required<
+    Pick<MemberLifecycleOptions, 'refuseClients' | 'closeListeners'>
+  >;
   readonly #clock: Clock;
   #failure: { readonly error: unknown } | undefined;
   #isReady = false;
   #isRemoved = false;
   #isStopping = false;
 
-  constructor(options: MemberLifeOptions) {
+  constructor(options: MemberLifecycleOptions) {
     const { server, app, refuseClients = noop, closeListeners = asyncNoop } = options;
     // Do not capture `options` or `server` in a closure, because they hold all the recovered data.
     const { onFatal, onRemoved } = server;

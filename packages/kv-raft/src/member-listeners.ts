@@ -6,18 +6,18 @@ import {
   CodedError,
   descriptorsMax,
   errorMessage,
-  ownDescriptors,
+  reservedDescriptors,
   systemErrorCode,
   memberProbePath,
 } from '@corral/kit';
-import type { Clock, Dialling, TlsFiles } from '@corral/kit';
-import { listenAddress, openClientTls, openPeerTls } from '@corral/server-kit';
+import type { Clock, DialOptions, TlsFiles } from '@corral/kit';
+import { parseListenAddress, openClientTls, openPeerTls } from '@corral/server-kit';
 import { ClientListeners } from './api/listeners.js';
-import { answerProbe } from './api/probe.js';
-import { sendPlain } from './api/v2/reply.js';
+import { handleProbe } from './api/probe.js';
+import { sendPlainError } from './api/v2/reply.js';
 import type { StartOptions } from './bootstrap/start-options.js';
 import type { ServerConfig } from './config/config.js';
-import type { MemberLife } from './member-life.js';
+import type { MemberLifecycle } from './member-life.js';
 import { bindPeerListeners } from './peer/peer-listeners.js';
 
 export type ServerErrorCode =
@@ -35,30 +35,30 @@ const metricsConnectionsMax = 20;
 const metricsPathPattern = /^\/(metrics|health|livez|readyz)(?=[/?]|$)/;
 
 /** Steps that undo a failed start. They run in reverse order. */
-export type CleanUp = (() => Promise<void> | void)[];
+export type CleanupSteps = (() => Promise<void> | void)[];
 
 export type MemberListeners = {
   readonly clients: ClientListeners;
-  readonly dialling: Dialling;
+  readonly dialOptions: DialOptions;
   /** Empty until `bindPeers` has resolved. */
   readonly peers: readonly Server[];
   /** Peer connections are dropped until `openToPeers` is called. */
   bindPeers(): Promise<void>;
   openToPeers(): void;
   /** Serves metrics and health checks on their dedicated addresses. */
-  serveFigures(lifecycle: MemberLife): void;
+  serveMetrics(lifecycle: MemberLifecycle): void;
   /** Serves the member probe on the client addresses, before clients are served. */
-  serveProbes(lifecycle: MemberLife): void;
-  serveClients(lifecycle: MemberLife, clock: Clock): void;
+  serveProbes(lifecycle: MemberLifecycle): void;
+  serveClients(lifecycle: MemberLifecycle, clock: Clock): void;
   /** Stops accepting client connections, and closes each open one after its current request. */
-  refuse(): void;
+  stopAccepting(): void;
   close(): Promise<void>;
 };
 
 /** Binds the client and metrics addresses. Rejects with `ServerError`. */
 export async function bindListeners(
   options: StartOptions,
-  cleanup: CleanUp,
+  cleanup: CleanupSteps,
 ): Promise<MemberListeners> {
   const { config, dialMap } = options;
   const clientTls = openClientTls(options);
@@ -78,7 +78,7 @@ export async function bindListeners(
   let peers: readonly Server[] = [];
   return {
     clients,
-    dialling: {
+    dialOptions: {
       dialMap,
       secureContext: () => peerTls.dialContext(),
       // Peers cannot verify the self-signed certificates that each member generates.
@@ -97,26 +97,26 @@ export async function bindListeners(
     openToPeers() {
       for (const server of peers) server.off('connection', dropConnection);
     },
-    serveFigures({ app }) {
+    serveMetrics({ app }) {
       metricsListeners.serve(restrictToMetrics(app.handle));
     },
     serveProbes({ server: { backend }, v3 }) {
       const httpListeners = httpClients ?? clients;
       httpListeners.serveEarly(memberProbePath, (_request, response) =>
-        answerProbe({ backend, v3: v3?.routes, serves: httpListeners.isServing }, response),
+        handleProbe({ backend, v3: v3?.routes, serves: httpListeners.isServing }, response),
       );
     },
     serveClients({ app, v3 }, clock) {
-      const fastPath = { answerer: app, clock };
+      const fastPath = { fastPathHandler: app, clock };
       if (httpClients === undefined) clients.serve(app.handle, fastPath, v3?.take);
       else {
         clients.serve(dropHttpRequest, undefined, v3?.take);
         httpClients.serve(app.handle, fastPath);
       }
     },
-    refuse() {
-      clients.refuse();
-      httpClients?.refuse();
+    stopAccepting() {
+      clients.stopAccepting();
+      httpClients?.stopAccepting();
     },
     async close() {
       await Promise.all([clients.close(), httpClients?.close()]);
@@ -139,7 +139,7 @@ const dropHttpRequest: RequestListener = ({ socket }) => void socket.destroy();
 function restrictToMetrics(handle: RequestListener): RequestListener {
   return (request, response) => {
     if (metricsPathPattern.test(request.url ?? '')) handle(request, response);
-    else sendPlain(response, 404, '404 page not found\n');
+    else sendPlainError(response, 404, '404 page not found\n');
   };
 }
 
@@ -152,21 +152,21 @@ async function bindClients(
   const urls = isForHttp ? config.listenClientHttpUrls : config.listenClientUrls;
   const { connectionsPerAddress, headBytes } = config.limits;
   const descriptors = descriptorsMax();
-  if (descriptors <= ownDescriptors) {
+  if (descriptors <= reservedDescriptors) {
     throw new ServerError(
       'E_DESCRIPTORS',
       `file descriptor limit[${descriptors}] of etcd process is too low, and should be set higher ` +
-        `than ${ownDescriptors} to ensure internal usage: raise it with "ulimit -n"`,
+        `than ${reservedDescriptors} to ensure internal usage: raise it with "ulimit -n"`,
     );
   }
   const limits = {
-    most: descriptors - ownDescriptors,
+    most: descriptors - reservedDescriptors,
     mostPerAddress: connectionsPerAddress,
     headBytes,
     http2: config.enableV3 && !isForHttp,
   };
   try {
-    return await ClientListeners.bind(urls.map(listenAddress), limits, tls);
+    return await ClientListeners.bind(urls.map(parseListenAddress), limits, tls);
   } catch (error) {
     throw listenError(error, urls, flag);
   }
@@ -182,7 +182,7 @@ async function bindMetrics(
 ): Promise<ClientListeners> {
   const limits = { most: metricsConnectionsMax, mostPerAddress: 0, headBytes: 0 };
   try {
-    return await ClientListeners.bind(listenMetricsUrls.map(listenAddress), limits, tls);
+    return await ClientListeners.bind(listenMetricsUrls.map(parseListenAddress), limits, tls);
   } catch (error) {
     throw listenError(error, listenMetricsUrls, 'listen-metrics-urls');
   }
@@ -190,7 +190,7 @@ async function bindMetrics(
 
 async function bindPeers(config: ServerConfig, tls: TlsFiles): Promise<Server[]> {
   try {
-    return await bindPeerListeners(config.listenPeerUrls.map(listenAddress), tls);
+    return await bindPeerListeners(config.listenPeerUrls.map(parseListenAddress), tls);
   } catch (error) {
     throw listenError(error, config.listenPeerUrls, 'listen-peer-urls');
   }

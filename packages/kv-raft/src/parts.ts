@@ -3,12 +3,12 @@
 // formerly named "@corral/kv-raft/host".
 
 // The member
-export { MemberLife } from './member-life.js';
-export type { MemberLifeOptions } from './member-life.js';
+export { MemberLifecycle } from './member-life.js';
+export type { MemberLifecycleOptions } from './member-life.js';
 export { EtcdServer } from './member/etcd-server.js';
 export type { EtcdServerOptions } from './member/etcd-server-options.js';
-export { silenceMsOf } from './member/failover.js';
-export { publisherIn } from './member/known-peers.js';
+export { peerSilenceTimeoutMs } from './member/failover.js';
+export { findPublisher } from './member/known-peers.js';
 export { encodeChangeContext } from './member/members.js';
 export type {
   Backend,
@@ -27,7 +27,7 @@ export type { V3Machine } from './api/v3/machine/v3-machine.js';
 // The data directory
 export { createMember, openMember } from './disk/data-dir.js';
 export type { DataDirOptions, NewMember } from './disk/data-dir.js';
-export { contentOf } from './disk/disk-fs.js';
+export { toFileContent } from './disk/disk-fs.js';
 export type { DiskFile, DiskFs } from './disk/disk-fs.js';
 export { DiskError, StorageFailure } from './disk/errors.js';
 export type { RecoveredState, SaveBatch, SnapshotWriter, Storage } from './disk/storage.js';
@@ -45,7 +45,31 @@ export type {
   PeerAddress,
   PeerDownReason,
   PeerStats,
-  SnapshotBytes,
+  SnapshotFiles,
   Transport,
   TransportEvents,
+} from './peer/transport.js';
+
+// Deprecated aliases for names that earlier releases exported.
+export {
+  /** @deprecated Use `MemberLifecycle`. */
+  MemberLifecycle as MemberLife,
+  /** @deprecated Use `MemberLifecycleOptions`. */
+  type MemberLifecycleOptions as MemberLifeOptions,
+} from './member-life.js';
+export {
+  /** @deprecated Use `peerSilenceTimeoutMs`. */
+  peerSilenceTimeoutMs as silenceMsOf,
+} from './member/failover.js';
+export {
+  /** @deprecated Use `findPublisher`. */
+  findPublisher as publisherIn,
+} from './member/known-peers.js';
+export {
+  /** @deprecated Use `toFileContent`. */
+  toFileContent as contentOf,
+} from './disk/disk-fs.js';
+export type {
+  /** @deprecated Use `SnapshotFiles`. */
+  SnapshotFiles as SnapshotBytes,
 } from './peer/transport.js';

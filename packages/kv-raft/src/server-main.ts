@@ -2,15 +2,15 @@
 // and shuts it down gracefully on a signal.
 import { resolve } from 'node:path';
 import { systemClock } from '@corral/kit';
-import { beginProcess, configOrExit } from '@corral/server-kit';
+import { initServerProcess, configOrExit } from '@corral/server-kit';
 import type { ConfigFile, Program } from '@corral/server-kit';
 import { readConfig } from './config/config.js';
 import { isEtcdData } from './etcd-data/recognise.js';
-import { keepHeapRoom } from './heap-room.js';
+import { tuneHeapGrowth } from './heap-room.js';
 import { stopGraceMs } from './member-life.js';
 import { startMember } from './server.js';
 import type { StartOptions } from './bootstrap/start-options.js';
-import type { MemberFolders } from './disk/data-dir.js';
+import type { MemberDirs } from './disk/data-dir.js';
 
 /** A removed member keeps running briefly, so that it can send the response to its removal. */
 const removedGraceMs = 1_000;
@@ -18,7 +18,7 @@ const removedGraceMs = 1_000;
 /** If `file` is given, the settings come from that configuration file. */
 export async function runServer(program: Program, file?: ConfigFile): Promise<void> {
   const config = configOrExit(readConfig(process.argv.slice(2), process.env, program, file));
-  const { server, context } = beginProcess(config);
+  const { server, context } = initServerProcess(config);
   const graceMs = stopGraceMs(config.failover, config.electionMs);
   const options: StartOptions = {
     ...context,
@@ -28,7 +28,7 @@ export async function runServer(program: Program, file?: ConfigFile): Promise<vo
     onRunning: (stop) => server.runs(() => stop({ graceMs })),
     // Change V8's flags only after loading, or V8 would recompile code that was cached under other
     // flags.
-    onLoaded: () => keepHeapRoom(systemClock),
+    onLoaded: () => tuneHeapGrowth(systemClock),
     onFatal: (error) => server.fail(error),
     onRemoved: (dirs) =>
       server.exitLater({
@@ -60,10 +60,7 @@ async function startMemberOrProxy(
  * `dataDir` and `walDir` are the directories that the member really uses, which can differ from
  * those in `config`.
  */
-function explainRemoval(
-  { config, logger }: StartOptions,
-  { dataDir, walDir }: MemberFolders,
-): void {
+function explainRemoval({ config, logger }: StartOptions, { dataDir, walDir }: MemberDirs): void {
   logger.error('the member has been permanently removed from the cluster');
   logger.error('the data-dir used by this member must be removed.', {
     dataDir: resolve(dataDir),

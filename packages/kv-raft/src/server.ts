@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Logger } from '@corral/kit';
 import { defaultConfig } from '@corral/raft';
-import { urlOf } from '@corral/server-kit';
+import { formatListenUrl } from '@corral/server-kit';
 import type { LogPackage } from '@corral/server-kit';
 import type { ClientListeners } from './api/listeners.js';
 import { peerHttpHandler } from './api/v2/peer-routes.js';
@@ -12,26 +12,26 @@ import { forceNewCluster } from './bootstrap/force-new-cluster.js';
 import type { BootstrapMember } from './bootstrap/plan.js';
 import { DiscoveryState, resolveBootstrap } from './bootstrap/resolve.js';
 import type { StartOptions, Stop } from './bootstrap/start-options.js';
-import { settingsOf } from './config/config.js';
+import { formatSettingsForLog } from './config/config.js';
 import type { ServerConfig } from './config/config.js';
 import { v3ServerVersion } from './config/version.js';
 import { inspectDataDir, openMember } from './disk/data-dir.js';
 import type { DataDirOptions } from './disk/data-dir.js';
-import { levelWith } from './disk/entry-level.js';
-import { holdDataDir } from './disk/hold.js';
+import { supportedLevel } from './disk/entry-level.js';
+import { acquireDataDir } from './disk/hold.js';
 import type { RecoveredState, Storage } from './disk/storage.js';
 import { ServerError, bindListeners } from './member-listeners.js';
-import type { CleanUp, MemberListeners } from './member-listeners.js';
-import { beginMember } from './etcd-data/begin-member.js';
-import { besideEtcd, isEtcdData } from './etcd-data/recognise.js';
-import { MemberLife } from './member-life.js';
+import type { CleanupSteps, MemberListeners } from './member-listeners.js';
+import { initializeMember } from './etcd-data/begin-member.js';
+import { importTargetDirs, isEtcdData } from './etcd-data/recognise.js';
+import { MemberLifecycle } from './member-life.js';
 import type { Backend } from './member/backend.js';
 import type { EtcdServerOptions } from './member/etcd-server-options.js';
-import { silenceMsOf } from './member/failover.js';
+import { peerSilenceTimeoutMs } from './member/failover.js';
 import type { Machine } from './member/machine.js';
 import { MemberMetrics } from './member/member-metrics.js';
 import { withMemberNames } from './member/member-names.js';
-import { addressOf } from './peer/peer-listeners.js';
+import { boundAddress } from './peer/peer-listeners.js';
 import { PeerTransport } from './peer/peer-transport.js';
 
 /**
@@ -51,7 +51,7 @@ export type RunningMember = {
 };
 
 /** The result of `startMember` if the data directory or discovery says that this process must run as a proxy. */
-export type BecomesProxy = { readonly kind: 'proxy'; readonly peerUrls: readonly string[] };
+export type ProxyFallback = { readonly kind: 'proxy'; readonly peerUrls: readonly string[] };
 
 /**
  * Starts a member and resolves when it is ready, or reports that the process must run as a proxy.
@@ -59,7 +59,7 @@ export type BecomesProxy = { readonly kind: 'proxy'; readonly peerUrls: readonly
  */
 export async function startMember(
   startOptions: StartOptions,
-): Promise<RunningMember | BecomesProxy> {
+): Promise<RunningMember | ProxyFallback> {
   const loggerFor = startOptions.loggerFor ?? (() => startOptions.logger);
   const options = { ...startOptions, loggerFor, config: await resolveDataDirs(startOptions) };
   const { config, logger } = options;
@@ -86,7 +86,7 @@ export async function startMember(
   if (content === 'member' && config.proxy !== 'off') {
     logger.info('the server is already initialized as member before, starting as etcd member...');
   }
-  const cleanup: CleanUp = [];
+  const cleanup: CleanupSteps = [];
   try {
     return await startLifecycle(options, content === 'member', cleanup);
   } catch (error) {
@@ -103,10 +103,10 @@ async function resolveDataDirs(options: StartOptions): Promise<ServerConfig> {
   const { config } = options;
   const wasImported = (): boolean =>
     !['member', 'proxy'].some((name) => existsSync(join(config.dataDir, name))) &&
-    existsSync(join(besideEtcd(config).dataDir, 'member'));
+    existsSync(join(importTargetDirs(config).dataDir, 'member'));
   if (!isEtcdData(config) && !wasImported()) return config;
-  const { takeOver } = await import('./etcd-data/take-over.js');
-  return { ...config, ...(await takeOver(options)) };
+  const { importEtcdDataDir } = await import('./etcd-data/take-over.js');
+  return { ...config, ...(await importEtcdDataDir(options)) };
 }
 
 type ResolvedOptions = StartOptions & { readonly loggerFor: (name: LogPackage) => Logger };
@@ -114,26 +114,26 @@ type ResolvedOptions = StartOptions & { readonly loggerFor: (name: LogPackage) =
 async function startLifecycle(
   options: ResolvedOptions,
   isRestart: boolean,
-  cleanup: CleanUp,
-): Promise<RunningMember | BecomesProxy> {
+  cleanup: CleanupSteps,
+): Promise<RunningMember | ProxyFallback> {
   const { config, logger, loggerFor } = options;
-  for (const line of settingsOf(config)) logger.info(line);
+  for (const line of formatSettingsForLog(config)) logger.info(line);
   const metrics = new MemberMetrics();
   const dataDirOptions = toDataDirOptions(options, metrics);
-  const lock = await holdDataDir(dataDirOptions, options.onFatal);
+  const lock = await acquireDataDir(dataDirOptions, options.onFatal);
   cleanup.push(() => lock.release());
   const listeners = await bindListeners(options, cleanup);
   if (isRestart) warnIgnored(options);
   const plan = isRestart
     ? undefined
-    : await resolveBootstrap({ ...options, logger: loggerFor('discovery') }, listeners.dialling);
+    : await resolveBootstrap({ ...options, logger: loggerFor('discovery') }, listeners.dialOptions);
   if (plan?.kind === 'proxy') {
     for (const undo of cleanup.splice(0).reverse()) await undo();
     return plan;
   }
   await listeners.bindPeers();
   if (plan !== undefined) {
-    await beginMember(dataDirOptions, plan, config);
+    await initializeMember(dataDirOptions, plan, config);
     await DiscoveryState.forget(config);
   }
   const lockedOptions = { ...dataDirOptions, confirmHeld: () => lock.confirm() };
@@ -166,12 +166,12 @@ async function startLifecycle(
     return lifecycle.stop(graceMs);
   };
   options.onRunning?.(stop);
-  const clientUrls = listeners.clients.addresses.map(urlOf);
+  const clientUrls = listeners.clients.addresses.map(formatListenUrl);
   await serve(lifecycle, listeners, { ...options, clientUrls });
   return {
     kind: 'member',
     clientUrls,
-    peerUrls: listeners.peers.map((listener) => urlOf(addressOf(listener))),
+    peerUrls: listeners.peers.map((listener) => formatListenUrl(boundAddress(listener))),
     memberId,
     clusterId,
     stop,
@@ -183,7 +183,7 @@ async function startLifecycle(
  * without a quorum.
  */
 async function serve(
-  lifecycle: MemberLife,
+  lifecycle: MemberLifecycle,
   listeners: MemberListeners,
   {
     config,
@@ -193,7 +193,7 @@ async function serve(
   }: ResolvedOptions & { readonly clientUrls: readonly string[] },
 ): Promise<void> {
   const { servesAlone, startsAlone, electionMs } = config;
-  listeners.serveFigures(lifecycle);
+  listeners.serveMetrics(lifecycle);
   listeners.serveProbes(lifecycle);
   if (servesAlone) listeners.serveClients(lifecycle, clock);
   const ready = lifecycle.ready().then(() => {
@@ -234,7 +234,7 @@ type MemberComponents = {
   readonly metrics: MemberMetrics;
 };
 
-async function createLifecycle(components: MemberComponents): Promise<MemberLife> {
+async function createLifecycle(components: MemberComponents): Promise<MemberLifecycle> {
   const { options, listeners, metrics } = components;
   const { config, clock, prng, loggerFor } = options;
   const hasher = new BcryptHasher();
@@ -254,7 +254,7 @@ async function createLifecycle(components: MemberComponents): Promise<MemberLife
   // Do not await anything between here and the creation of the transport. A peer that connected in
   // between would get no response.
   listeners.openToPeers();
-  const lifecycle: MemberLife = new MemberLife({
+  const lifecycle: MemberLifecycle = new MemberLifecycle({
     server: serverOptions(components, v3?.machine, () => lifecycle.server.backend),
     app: {
       logger: loggerFor('etcdhttp'),
@@ -268,7 +268,7 @@ async function createLifecycle(components: MemberComponents): Promise<MemberLife
       servesV2: config.enableV2,
     },
     makeV3: v3?.makeApi,
-    refuseClients: () => listeners.refuse(),
+    refuseClients: () => listeners.stopAccepting(),
     closeListeners: () => listeners.close(),
   });
   return lifecycle;
@@ -306,10 +306,10 @@ function serverOptions(
         clock,
         logger: withMemberNames(loggerFor('rafthttp'), nameOf),
         prng: prng.fork('transport'),
-        dialling: listeners.dialling,
+        dialOptions: listeners.dialOptions,
         electionTimeoutMs: config.electionMs,
-        silenceMs: silenceMsOf(config.failover, config.electionMs),
-        level: levelWith(v3),
+        silenceMs: peerSilenceTimeoutMs(config.failover, config.electionMs),
+        level: supportedLevel(v3),
         metrics,
       }),
     raft: {

@@ -7,13 +7,13 @@ import {
   parseGoInteger,
   parseGoUnsigned,
 } from '@corral/kit';
-import { variableOf } from '@corral/server-kit';
+import { flagToEnvVar } from '@corral/server-kit';
 import type { Flag } from '@corral/server-kit';
 import { readConfig } from './config/config.js';
 import { changedFeatures, featureNames } from './config/features.js';
 import { etcd, etcd2, etcd2WithV3 } from './config/flags.js';
 
-export type Judgement =
+export type SettingVerdict =
   // The setting takes effect.
   | { readonly kind: 'counts' }
   /** The store rejects the value. `wanted` describes a valid one. */
@@ -33,7 +33,7 @@ const flags = new Map(
     [flag.name, flag.formerly ?? flag.name].map((name) => [name, flag] as const),
   ),
 );
-const flagNamesByVariable = new Map([...flags.keys()].map((name) => [variableOf(name), name]));
+const flagNamesByVariable = new Map([...flags.keys()].map((name) => [flagToEnvVar(name), name]));
 const isEtcdFlag = ({ group }: Flag): boolean => !/corral|limits/.test(group);
 
 const legacyFlagNames = new Set([
@@ -47,16 +47,16 @@ const perMemberFlagPattern =
   /^(name|version|(data|wal)-dir|config-file|proxy|force-new-cluster|listen-.*|initial-(?!election).*|advertise-.*|discovery.*|.*-file|log-outputs?)$/;
 
 /** Returns the flag name for a flag or its environment variable: `max-txn-ops` for `ETCD_MAX_TXN_OPS`. */
-export function settingNamed(text: string): string {
+export function resolveSettingName(text: string): string {
   const name = /^ETCD_[A-Z0-9_]+$/.test(text)
     ? text.replace('ETCD_', '').toLowerCase().replaceAll('_', '-')
     : text.replace(/^--?/, '');
-  return flagNamesByVariable.get(variableOf(name)) ?? name;
+  return flagNamesByVariable.get(flagToEnvVar(name)) ?? name;
 }
 
-export { variableOf };
+export { flagToEnvVar };
 
-export function judgeSetting(name: string, value: string, store: StoreKind): Judgement {
+export function checkSetting(name: string, value: string, store: StoreKind): SettingVerdict {
   // The store itself reports how it handles the flags of older etcd versions.
   if (legacyFlagNames.has(name)) return { kind: 'own' };
   const flag = flags.get(name);
@@ -95,11 +95,11 @@ function explainIneffectiveFeatures(text: string): string | undefined {
  * Returns why a store would refuse to start with this combination of environment variables, or
  * undefined if it would start.
  */
-export function contradictionIn(variables: ReadonlyMap<string, string>): string | undefined {
+export function findContradiction(variables: ReadonlyMap<string, string>): string | undefined {
   const environment = Object.fromEntries(
     [...variables].filter(([variable, value]) => {
       const name = flagNamesByVariable.get(variable);
-      return name !== undefined && judgeSetting(name, value, 'corral').kind === 'counts';
+      return name !== undefined && checkSetting(name, value, 'corral').kind === 'counts';
     }),
   );
   const result = readConfig([], { ...environment, ETCD_ENABLE_V3: 'true' });
@@ -139,3 +139,17 @@ function validateFeatures(text: string): string | undefined {
     return `NAME=true or NAME=false, where NAME is one of ${featureNames}`;
   }
 }
+
+// Deprecated aliases for names that earlier releases exported.
+export {
+  /** @deprecated Use `resolveSettingName`. */
+  resolveSettingName as settingNamed,
+  /** @deprecated Use `checkSetting`. */
+  checkSetting as judgeSetting,
+  /** @deprecated Use `findContradiction`. */
+  findContradiction as contradictionIn,
+  /** @deprecated Use `SettingVerdict`. */
+  type SettingVerdict as Judgement,
+  /** @deprecated Use `flagToEnvVar`. */
+  flagToEnvVar as variableOf,
+};

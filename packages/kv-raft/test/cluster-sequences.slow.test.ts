@@ -9,14 +9,14 @@ import { RecordingLog } from '@corral/kit/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { startMember } from '../src/server.js';
 import { ClusterPlayer } from './sequences/cluster-player.js';
-import { record, recording } from './sequences/record.js';
-import { isMarked, parseSequences, withAnswers } from './sequences/sequence.js';
+import { record, isRecording } from './sequences/record.js';
+import { isMarked, parseSequences, withResponses } from './sequences/sequence.js';
 import type { Sequence } from './sequences/sequence.js';
 import { planCluster } from './support/etcd2.js';
 import type { ClusterMember } from './support/etcd2.js';
-import { exchange, get, membersOf } from './support/exchange.js';
+import { exchange, get, listMembers } from './support/exchange.js';
 import { startOptions, temporaryDirectory } from './support/member.js';
-import { cleanEnvironment, endChild, etcdFound } from './support/programs.js';
+import { cleanEnvironment, stopChild, hasEtcd } from './support/programs.js';
 
 type Cluster = AsyncDisposable & { readonly urls: readonly string[] };
 /** An address that nothing listens on. A member is added there to probe whether the cluster accepts changes. */
@@ -29,7 +29,7 @@ type StartMembers = (
 
 const startCorral: StartMembers = async (members, strict) => {
   const started = await Promise.all(
-    members.map(({ words: args }) =>
+    members.map(({ args }) =>
       startMember(startOptions([...args, `-strict-reconfig-check=${strict}`], new RecordingLog())),
     ),
   );
@@ -41,13 +41,13 @@ const startCorral: StartMembers = async (members, strict) => {
 };
 
 const startRealEtcd: StartMembers = (members, strict) => {
-  const children = members.map(({ words: args }) => {
+  const children = members.map(({ args }) => {
     const flags = args.map((arg) => arg.replace(/^-(?=[a-z])/, '--'));
     const extraArgs = ['--enable-v2', '--unsafe-no-fsync', `--strict-reconfig-check=${strict}`];
     return spawn('etcd', [...flags, ...extraArgs], { stdio: 'ignore', env: cleanEnvironment() });
   });
   return Promise.resolve(async () => {
-    await Promise.all(children.map((child) => endChild(child, 'SIGKILL')));
+    await Promise.all(children.map((child) => stopChild(child, 'SIGKILL')));
   });
 };
 
@@ -95,7 +95,7 @@ async function allListThreeMembers(urls: readonly string[]): Promise<true | unde
 
 /** Returns the IDs of leftover probe members, whose addition was acknowledged late or whose removal failed. */
 async function listProbeMembers(url: string): Promise<readonly string[]> {
-  const members = await membersOf(url);
+  const members = await listMembers(url);
   return members.flatMap(({ id, peerURLs }) => (peerURLs.includes(probeUrl) ? [id] : []));
 }
 
@@ -128,13 +128,13 @@ async function isReady(urls: readonly string[]): Promise<true | undefined> {
 /** Keeps only the status line of marked steps, whose response text differs between etcd and Corral. */
 function trimMarkedToStatus(sequence: Sequence): Sequence {
   const responses = sequence.steps.map((step) =>
-    step.answer.slice(0, isMarked(step) ? 1 : undefined),
+    step.response.slice(0, isMarked(step) ? 1 : undefined),
   );
-  return withAnswers(sequence, responses);
+  return withResponses(sequence, responses);
 }
 
 const servers: readonly (readonly [string, StartMembers, boolean, boolean])[] = [
-  ['etcd 3.4', startRealEtcd, etcdFound, false],
+  ['etcd 3.4', startRealEtcd, hasEtcd, false],
   ['Corral etcd2', startCorral, true, true],
 ];
 
@@ -151,11 +151,11 @@ describe.each(['lax', 'strict'])('cluster/%s.txt', (name) => {
 
       beforeAll(async () => {
         cluster = await startCluster(start, name === 'strict');
-        player = await ClusterPlayer.on(cluster.urls[0]!);
+        player = await ClusterPlayer.connect(cluster.urls[0]!);
       });
       afterAll(async () => {
         await cluster?.[Symbol.asyncDispose]();
-        record(path, played, (step) => (isCorral ? !etcdFound || isMarked(step) : !isMarked(step)));
+        record(path, played, (step) => (isCorral ? !hasEtcd || isMarked(step) : !isMarked(step)));
       });
 
       it.each(read().map((sequence) => [sequence.name, sequence] as const))(
@@ -163,9 +163,9 @@ describe.each(['lax', 'strict'])('cluster/%s.txt', (name) => {
         async (_title, sequence) => {
           const responses = await player.play(sequence);
 
-          const actual = withAnswers(sequence, responses);
+          const actual = withResponses(sequence, responses);
           played.push(actual);
-          if (recording) return;
+          if (isRecording) return;
           if (isCorral) expect(actual).toEqual(sequence);
           else expect(trimMarkedToStatus(actual)).toEqual(trimMarkedToStatus(sequence));
         },

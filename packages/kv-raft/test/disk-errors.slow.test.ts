@@ -3,16 +3,16 @@
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
-import { Machines, canInject, canRun } from './support/processes.js';
-import type { Machine } from './support/processes.js';
+import { ProcessCluster, canInject, canRun } from './support/processes.js';
+import type { MemberProcess } from './support/processes.js';
 
 const timeoutMs = 120_000;
 
 /** Writes through `writers` until `member` exits, and returns the acknowledged keys. */
 async function writeUntilExit(
-  cluster: Machines,
+  cluster: ProcessCluster,
   writers: readonly string[],
-  member: Machine,
+  member: MemberProcess,
   prefix: string,
 ): Promise<string[]> {
   const acknowledged: string[] = [];
@@ -27,7 +27,7 @@ async function writeUntilExit(
 }
 
 async function findMissingKeys(
-  cluster: Machines,
+  cluster: ProcessCluster,
   name: string,
   keys: readonly string[],
 ): Promise<readonly string[]> {
@@ -36,7 +36,7 @@ async function findMissingKeys(
   return keys.filter((key) => !presentKeys.has(`/${key}`));
 }
 
-function firstSegmentPath(cluster: Machines, name: string): string {
+function firstSegmentPath(cluster: ProcessCluster, name: string): string {
   const wal = join(cluster.dataDir(name), 'member', 'wal');
   const [first = ''] = readdirSync(wal)
     .filter((file) => file.endsWith('.wal'))
@@ -45,25 +45,25 @@ function firstSegmentPath(cluster: Machines, name: string): string {
 }
 
 describe.runIf(canInject)('one of three members with a failing disk', () => {
-  const sharedCluster = Machines.forAll(['one', 'two', 'three']);
+  const sharedCluster = ProcessCluster.forSuite(['one', 'two', 'three']);
 
   /** Restarts the first member of the shared cluster with an injected disk fault. */
   async function injectFault(
     fault: string,
-  ): Promise<{ readonly machines: Machines; readonly broken: Machine }> {
+  ): Promise<{ readonly cluster: ProcessCluster; readonly broken: MemberProcess }> {
     const cluster = sharedCluster();
     await cluster.stop('one');
     const [syscall = ''] = fault.split(':');
     const broken = cluster.start('one', ['-e', `trace=${syscall}`, '-e', `inject=${fault}`]);
-    for (const name of ['two', 'three']) if (!cluster.runs(name)) cluster.start(name);
-    await Promise.all(['two', 'three'].map((name) => cluster.serves(name)));
-    return { machines: cluster, broken };
+    for (const name of ['two', 'three']) if (!cluster.isRunning(name)) cluster.start(name);
+    await Promise.all(['two', 'three'].map((name) => cluster.waitUntilServing(name)));
+    return { cluster, broken };
   }
 
   it(
     'exits with code 1 and a clear message on a write error, while the others lose nothing',
     async () => {
-      const { machines: cluster, broken } = await injectFault('pwrite64:error=EIO:when=40+');
+      const { cluster, broken } = await injectFault('pwrite64:error=EIO:when=40+');
 
       const acknowledged = await writeUntilExit(cluster, ['two', 'three', 'one'], broken, 'key');
 
@@ -74,12 +74,12 @@ describe.runIf(canInject)('one of three members with a failing disk', () => {
       expect(broken.stderr).toContain('EIO');
       expect(broken.stderr).toContain('start it again after you have fixed the disk problem');
       expect(acknowledged.length).toBeGreaterThan(5);
-      await cluster.serves('two');
+      await cluster.waitUntilServing('two');
       expect(await cluster.put('two', 'after', 'it')).toBe(true);
       expect(await findMissingKeys(cluster, 'two', acknowledged)).toEqual([]);
 
       cluster.start('one');
-      await cluster.serves('one');
+      await cluster.waitUntilServing('one');
       expect(await findMissingKeys(cluster, 'one', [...acknowledged, 'after'])).toEqual([]);
     },
     timeoutMs,
@@ -88,9 +88,7 @@ describe.runIf(canInject)('one of three members with a failing disk', () => {
   it(
     'waits while the disk is full, and resumes when there is space',
     async () => {
-      const { machines: cluster, broken: full } = await injectFault(
-        'pwrite64:error=ENOSPC:when=40..50',
-      );
+      const { cluster, broken: full } = await injectFault('pwrite64:error=ENOSPC:when=40..50');
       const acknowledged: string[] = [];
       const hasLogged = (text: string): boolean => {
         expect(full.child.exitCode, full.stderr).toBeNull();
@@ -108,7 +106,7 @@ describe.runIf(canInject)('one of three members with a failing disk', () => {
       for (let i = 0; i < 20; i += 1) await write();
       await vi.waitUntil(() => hasLogged('disk has space again'), { timeout: timeoutMs });
 
-      await cluster.serves('one');
+      await cluster.waitUntilServing('one');
       // strace counts calls per thread, so another thread may still have failures to come.
       await vi.waitUntil(() => cluster.put('one', 'after', 'it'), { timeout: timeoutMs });
       expect(await findMissingKeys(cluster, 'one', [...acknowledged, 'after'])).toEqual([]);
@@ -122,16 +120,16 @@ describe.runIf(canInject)('one of three members whose disk is full at startup', 
   it(
     'rejects writes with a disk-full error, and still serves reads',
     async () => {
-      const cluster = Machines.forTest(['one', 'two', 'three']);
+      const cluster = ProcessCluster.forTest(['one', 'two', 'three']);
       const nextSegment = join(cluster.dataDir('one'), 'member', 'wal', 'next.tmp');
       const fault = 'inject=pwrite64:error=ENOSPC';
       // Let another member lead. A leader with a full disk transfers leadership, which can lose a
       // write, as in etcd.
       cluster.start('two');
       cluster.start('three');
-      await Promise.all(['two', 'three'].map((name) => cluster.serves(name)));
+      await Promise.all(['two', 'three'].map((name) => cluster.waitUntilServing(name)));
       const full = cluster.start('one', ['-P', nextSegment, '-e', 'trace=pwrite64', '-e', fault]);
-      await cluster.serves('one');
+      await cluster.waitUntilServing('one');
       await vi.waitUntil(() => full.stderr.includes('disk is full: writes are refused'), {
         timeout: timeoutMs,
       });
@@ -149,10 +147,10 @@ describe.runIf(canInject)('one of three members whose disk is full at startup', 
 });
 
 describe.runIf(canRun)('starting on an existing data directory', () => {
-  async function writeAndStop(): Promise<Machines> {
-    const cluster = Machines.forTest(['one']);
+  async function writeAndStop(): Promise<ProcessCluster> {
+    const cluster = ProcessCluster.forTest(['one']);
     const first = cluster.start('one');
-    await cluster.serves('one');
+    await cluster.waitUntilServing('one');
     for (let i = 0; i < 10; i += 1) await cluster.put('one', `key-${i}`, 'kept');
     await first.stop();
     return cluster;
@@ -190,7 +188,7 @@ describe.runIf(canRun)('starting on an existing data directory', () => {
       writeFileSync(path, bytes);
 
       const restarted = cluster.start('one');
-      await cluster.serves('one');
+      await cluster.waitUntilServing('one');
 
       const keys = Array.from({ length: 10 }, (_, i) => `key-${i}`);
       expect(await findMissingKeys(cluster, 'one', keys)).toEqual([]);
@@ -205,9 +203,9 @@ describe.runIf(canRun)('starting on an existing data directory', () => {
   it(
     'exits with code 1 if another process uses the directory, and names that process',
     async () => {
-      const cluster = Machines.forTest(['one']);
+      const cluster = ProcessCluster.forTest(['one']);
       const first = cluster.start('one');
-      await cluster.serves('one');
+      await cluster.waitUntilServing('one');
 
       const second = cluster.start('one');
 

@@ -8,32 +8,39 @@ import type { Prng } from '@corral/kit';
 import { Store } from '@corral/store';
 import { describe, expect, it } from 'vitest';
 import { parseBasic } from '../src/auth/basic.js';
-import { contentOf } from '../src/disk/disk-fs.js';
+import { toFileContent } from '../src/disk/disk-fs.js';
 import type { DiskFile, DiskFs, FileContent } from '../src/disk/disk-fs.js';
-import { readRecord, recordTailBytes } from '../src/disk/record.js';
+import { readRecord, recordTrailerBytes } from '../src/disk/record.js';
 import { replayLog } from '../src/disk/replay.js';
 import { readSnapshotFile, snapshotName } from '../src/disk/snapshots.js';
 import { encodeEntries } from '../src/disk/entry-codec.js';
-import { readRoleBody, readUserBody } from '../src/api/v2/auth-body.js';
+import { parseRoleBody, parseUserBody } from '../src/api/v2/auth-body.js';
 import { parseForm } from '../src/api/v2/form.js';
 import { goJsonError } from '../src/api/v2/json-error.js';
-import { readKeyParams } from '../src/api/v2/keys-params.js';
+import { parseKeyParams } from '../src/api/v2/keys-params.js';
 import { parseMediaType } from '../src/api/v2/media-type.js';
 import {
   decodeHello,
-  decodeHelloAnswer,
+  decodeHelloResponse,
   decodeHostMessage,
   decodeMessage,
   encodeHostMessage,
   encodeMessage,
   frameType,
 } from '../src/peer/codec.js';
-import { FrameReader, frameHead } from '../src/peer/frame.js';
-import { decodeRequest, encodeRequest, isRequest } from '../src/disk/request-codec.js';
-import { entries, hard, identity } from './support/entries.js';
+import { FrameReader, encodeFrameHeader } from '../src/peer/frame.js';
+import { decodeRequest, encodeRequest, isValidRequest } from '../src/disk/request-codec.js';
+import { entries, makeHardState, identity } from './support/entries.js';
 import { MemoryDisk } from './support/memory-disk.js';
-import { create, open, save, snapFolder, snapshot, walFolder } from './support/members.js';
-import { lastIn, recordsIn } from './support/segments.js';
+import {
+  createStorage,
+  openStorage,
+  save,
+  snapDir,
+  saveSnapshot,
+  walDir,
+} from './support/members.js';
+import { lastSegment, findRecords } from './support/segments.js';
 
 const rounds = Number(process.env['PARSER_FUZZ'] ?? 3_000);
 const seed = Number(process.env['FUZZ_SEED'] ?? randomPrng().below(2 ** 31));
@@ -139,14 +146,14 @@ describe(`parsers with mutated input (PARSER_FUZZ=${rounds} FUZZ_SEED=${seed})`,
       const reader = new FrameReader((frameKind, body) => {
         if (decodeMessage(frameKind, body, link) === undefined) decodeHostMessage(frameKind, body);
       });
-      reader.push(Buffer.concat([frameHead(type, [payload]), payload]));
+      reader.push(Buffer.concat([encodeFrameHeader(type, [payload]), payload]));
     };
 
     expect(await fuzz(samples, read)).toEqual([]);
   });
 
   it('handles a mutated frame stream', async () => {
-    const stream = frames.flatMap(({ type, parts }) => [frameHead(type, parts), ...parts]);
+    const stream = frames.flatMap(({ type, parts }) => [encodeFrameHeader(type, parts), ...parts]);
 
     expect(
       await fuzz([Buffer.concat(stream)], (bytes) => new FrameReader(() => undefined).push(bytes)),
@@ -162,14 +169,14 @@ describe(`parsers with mutated input (PARSER_FUZZ=${rounds} FUZZ_SEED=${seed})`,
     );
 
     expect(await fuzz(samples, (bytes) => decodeHello(bytes))).toEqual([]);
-    expect(await fuzz(samples, (bytes) => decodeHelloAnswer(bytes))).toEqual([]);
+    expect(await fuzz(samples, (bytes) => decodeHelloResponse(bytes))).toEqual([]);
     expect(frameType.hello).toBe(1);
   });
 
   it('can apply every mutated command that a leader would accept', async () => {
     const store = new Store({ namespaces: ['/0', '/1'] });
     const apply = (bytes: Buffer): void => {
-      const isValid = isRequest(bytes);
+      const isValid = isValidRequest(bytes);
       if (!isValid) return;
       const request = decodeRequest(bytes);
       if (request.kind === 'expire') store.expire(request.now);
@@ -182,12 +189,12 @@ describe(`parsers with mutated input (PARSER_FUZZ=${rounds} FUZZ_SEED=${seed})`,
 
   it('handles mutated WAL records', async () => {
     const disk = new MemoryDisk();
-    await create(disk, { entries: entries(1, 3, 1), hardState: hard(1, 3) });
-    const { storage } = await open(disk);
-    await save(storage, [entries(4, 6, 1)], hard(1, 5));
-    await snapshot(storage, { index: 5, term: 1 }, 'state');
+    await createStorage(disk, { entries: entries(1, 3, 1), hardState: makeHardState(1, 3) });
+    const { storage } = await openStorage(disk);
+    await save(storage, [entries(4, 6, 1)], makeHardState(1, 5));
+    await saveSnapshot(storage, { index: 5, term: 1 }, 'state');
     await storage.close();
-    const locations = recordsIn(disk, await lastIn(disk));
+    const locations = findRecords(disk, await lastSegment(disk));
     const segment = disk.bytes(locations[0]!.path);
     const replay = async (payload: Buffer): Promise<void> => {
       const location = locations[payload.length % locations.length]!;
@@ -195,7 +202,7 @@ describe(`parsers with mutated input (PARSER_FUZZ=${rounds} FUZZ_SEED=${seed})`,
       const header = Buffer.from(segment.subarray(location.offset, location.offset + 17));
       header.writeUInt32BE(payload.length, 0);
       const body = Buffer.concat([header, payload]);
-      const tail = Buffer.alloc(recordTailBytes);
+      const tail = Buffer.alloc(recordTrailerBytes);
       tail.writeUInt32BE(crc32(body));
       expect(record.length).toBeGreaterThan(0);
       const bytes = Buffer.concat([
@@ -204,8 +211,8 @@ describe(`parsers with mutated input (PARSER_FUZZ=${rounds} FUZZ_SEED=${seed})`,
         tail,
         Buffer.alloc(64),
       ]);
-      const readFile = (): Promise<FileContent> => Promise.resolve(contentOf(bytes));
-      await replayLog(diskWith(disk, { readFile }), walFolder);
+      const readFile = (): Promise<FileContent> => Promise.resolve(toFileContent(bytes));
+      await replayLog(diskWith(disk, { readFile }), walDir);
     };
     const payloads = locations.map(({ offset }) =>
       Buffer.from(readRecord(segment, offset)!.payload),
@@ -230,11 +237,11 @@ describe(`parsers with mutated input (PARSER_FUZZ=${rounds} FUZZ_SEED=${seed})`,
       chunks.push(Buffer.from(chunk));
     }
     const disk = new MemoryDisk();
-    await create(disk, { entries: entries(1, 3, 1), hardState: hard(1, 3) });
-    const { storage } = await open(disk);
+    await createStorage(disk, { entries: entries(1, 3, 1), hardState: makeHardState(1, 3) });
+    const { storage } = await openStorage(disk);
     const meta = { index: 3, term: 1 };
-    await snapshot(storage, meta, 'state');
-    const path = `${snapFolder}/${snapshotName(meta)}`;
+    await saveSnapshot(storage, meta, 'state');
+    const path = `${snapDir}/${snapshotName(meta)}`;
     const restore = (bytes: Buffer): void => {
       new Store({ namespaces: ['/0', '/1'] }).restore([bytes]);
     };
@@ -260,7 +267,7 @@ describe(`parsers with mutated input (PARSER_FUZZ=${rounds} FUZZ_SEED=${seed})`,
     );
     const readForm = (bytes: Buffer): void => {
       const form = parseForm(bytes.toString('latin1'));
-      if (form.ok) readKeyParams('PUT', form.values, new Map());
+      if (form.ok) parseKeyParams('PUT', form.values, new Map());
     };
     const types = toBuffers('application/json; charset=utf-8', 'text/plain; a="b\\"c"; d=e');
     const basic = toBuffers('Basic Ym9iOnB3', 'basic cm9vdDpwYXNzd29yZA==');
@@ -272,8 +279,8 @@ describe(`parsers with mutated input (PARSER_FUZZ=${rounds} FUZZ_SEED=${seed})`,
     expect(await fuzz(forms, readForm)).toEqual([]);
     expect(await fuzz(types, (bytes) => parseMediaType(bytes.toString('latin1')))).toEqual([]);
     expect(await fuzz(basic, (bytes) => parseBasic(bytes.toString('latin1')))).toEqual([]);
-    expect(await fuzz(bodies, (bytes) => readUserBody(bytes.toString('utf8')))).toEqual([]);
-    expect(await fuzz(bodies, (bytes) => readRoleBody(bytes.toString('utf8')))).toEqual([]);
+    expect(await fuzz(bodies, (bytes) => parseUserBody(bytes.toString('utf8')))).toEqual([]);
+    expect(await fuzz(bodies, (bytes) => parseRoleBody(bytes.toString('utf8')))).toEqual([]);
     expect(await fuzz(bodies, (bytes) => goJsonError(bytes.toString('utf8')))).toEqual([]);
   });
 

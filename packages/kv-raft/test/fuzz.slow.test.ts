@@ -3,13 +3,13 @@
 // requests, and FUZZ_SEED reproduces a run.
 import { randomPrng, seededPrng } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
-import { Connection, disagreement } from './fuzz/both.js';
-import type { Reply } from './fuzz/both.js';
-import { randomRequest, sweep } from './fuzz/requests.js';
-import { get, parsed } from './support/exchange.js';
-import type { Asked } from './support/exchange.js';
+import { Connection, describeDifference } from './fuzz/both.js';
+import type { FuzzResponse } from './fuzz/both.js';
+import { randomRequest, cleanupRequests } from './fuzz/requests.js';
+import { get, parseV2Response } from './support/exchange.js';
+import type { RawRequest } from './support/exchange.js';
 import { startSingleMember } from './support/member.js';
-import { etcdFound, startEtcd } from './support/programs.js';
+import { hasEtcd, startEtcd } from './support/programs.js';
 
 const requests = Number(process.env['FUZZ_REQUESTS'] ?? 2_000);
 /**
@@ -22,7 +22,7 @@ const disagreementsMax = 20;
 /** The store is emptied after this many requests, so that listings stay short. */
 const sweepEvery = 2_000;
 
-describe.runIf(etcdFound)('random requests', () => {
+describe.runIf(hasEtcd)('random requests', () => {
   it(
     `get the same responses as from etcd (FUZZ_REQUESTS=${requests} FUZZ_LANES=${lanes} FUZZ_SEED=${seed})`,
     { timeout: 60_000 + requests * 60 },
@@ -52,12 +52,12 @@ async function findDisagreements(laneSeed: number, count: number): Promise<reado
   const differences: string[] = [];
   let index = 0;
 
-  const compare = async (request: Asked): Promise<Reply> => {
+  const compare = async (request: RawRequest): Promise<FuzzResponse> => {
     const [corralReply, etcdReply] = await Promise.all([
       corralConnection.send(request),
       etcdConnection.send(request),
     ]);
-    const difference = disagreement(request, corralReply, etcdReply);
+    const difference = describeDifference(request, corralReply, etcdReply);
     if (difference !== undefined) differences.push(difference);
     return corralReply;
   };
@@ -65,7 +65,7 @@ async function findDisagreements(laneSeed: number, count: number): Promise<reado
     const { index: replyIndex } = await compare(randomRequest(prng, index));
     index = Math.max(index, Number(replyIndex ?? 0));
     if (i % sweepEvery !== 0) continue;
-    for (const request of sweep(await listKeys(member.url))) await compare(request);
+    for (const request of cleanupRequests(await listKeys(member.url))) await compare(request);
   }
   if ((await get(member.url, '/version')).status !== 200)
     differences.push('Corral no longer responds');
@@ -74,6 +74,6 @@ async function findDisagreements(laneSeed: number, count: number): Promise<reado
 }
 
 async function listKeys(url: string): Promise<readonly string[]> {
-  const nodes = parsed(await get(url, '/v2/keys')).node?.nodes ?? [];
+  const nodes = parseV2Response(await get(url, '/v2/keys')).node?.nodes ?? [];
   return nodes.map(({ key = '' }) => key);
 }

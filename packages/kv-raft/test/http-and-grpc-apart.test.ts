@@ -4,15 +4,15 @@ import { freePorts } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { etcd } from '../src/config/flags.js';
 import { get } from './support/exchange.js';
-import { singleMemberWords, start, temporaryDirectory } from './support/member.js';
+import { singleMemberArgs, startFromArgs, temporaryDirectory } from './support/member.js';
 import { V3Client } from './support/v3-client.js';
 
 it('serves HTTP and gRPC only on their respective addresses', async () => {
   await using directory = await temporaryDirectory();
   const [port = 0] = await freePorts(1);
   const httpUrl = `http://127.0.0.1:${port}`;
-  const args = [...singleMemberWords(directory.path), `--listen-client-http-urls=${httpUrl}`];
-  const member = await start(args, undefined, {}, etcd);
+  const args = [...singleMemberArgs(directory.path), `--listen-client-http-urls=${httpUrl}`];
+  const member = await startFromArgs(args, undefined, {}, etcd);
   const [grpcUrl = ''] = member.clientUrls;
   using grpc = new V3Client(grpcUrl);
   using grpcOnHttpUrl = new V3Client(httpUrl);

@@ -13,7 +13,7 @@ import { frameType } from '../src/peer/codec.js';
 import { get } from './support/exchange.js';
 import { idleBackend } from './support/served-backend.js';
 import { startSingleMember } from './support/member.js';
-import { etcdFound, startEtcd } from './support/programs.js';
+import { hasEtcd, startEtcd } from './support/programs.js';
 
 /** Metrics of features that Corral does not have, and those added by the Prometheus client library. */
 const inapplicablePattern = /_grpc_proxy_|^go_|go_version|^promhttp_|^process_network_/;
@@ -42,7 +42,7 @@ describe('metric names', () => {
     expect(names).toEqual(readNameList('metric-names.txt'));
   });
 
-  it.runIf(etcdFound)("include all of etcd's, except those listed as missing", async () => {
+  it.runIf(hasEtcd)("include all of etcd's, except those listed as missing", async () => {
     await using member = await startSingleMember(['--enable-v3']);
     await using etcd = await startEtcd();
     const [corralNames, etcdNames] = await Promise.all(
@@ -84,12 +84,12 @@ describe('PeerMetrics', () => {
     let isMember = true;
     const peer = new PeerMetrics(metrics, 'b', () => isMember);
 
-    peer.sent(frameType.append, 1);
-    peer.failed(frameType.heartbeat);
-    peer.bytesSent(100);
+    peer.recordSent(frameType.append, 1);
+    peer.recordFailure(frameType.heartbeat);
+    peer.recordBytesSent(100);
     isMember = false;
-    peer.sent(frameType.append, 1);
-    peer.bytesReceived(100);
+    peer.recordSent(frameType.append, 1);
+    peer.recordBytesReceived(100);
 
     const lines = metrics.render();
     const labels = 'sendingType="message",remoteID="b"';

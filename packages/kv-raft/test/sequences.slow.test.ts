@@ -4,11 +4,11 @@ import { readFileSync, readdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Player } from './sequences/player.js';
-import { record, recording } from './sequences/record.js';
-import { isMarked, parseSequences, withAnswers, withoutMarked } from './sequences/sequence.js';
+import { record, isRecording } from './sequences/record.js';
+import { isMarked, parseSequences, withResponses, withoutMarked } from './sequences/sequence.js';
 import type { Sequence } from './sequences/sequence.js';
 import { startSingleMember } from './support/member.js';
-import { etcdFound, startEtcd } from './support/programs.js';
+import { hasEtcd, startEtcd } from './support/programs.js';
 
 const sequencesDir = join(import.meta.dirname, 'sequences');
 const files = readdirSync(sequencesDir).filter((name) => name.endsWith('.txt'));
@@ -26,9 +26,9 @@ type Responses = Awaited<ReturnType<Player['play']>>;
  */
 function needsDedicatedServer({ steps }: Sequence): boolean {
   return steps.some(
-    ({ asked, answer }) =>
-      answer.some((line) => line.includes('"action":"expire"')) ||
-      asked.some((line) => line.startsWith('> PUT /v2/auth/')),
+    ({ request, response }) =>
+      response.some((line) => line.includes('"action":"expire"')) ||
+      request.some((line) => line.startsWith('> PUT /v2/auth/')),
   );
 }
 
@@ -37,24 +37,22 @@ describe('Corral matches the recorded v2 responses', () => {
 
   describe.each(files)('sequences/%s:', (file) => {
     const played: Sequence[] = [];
-    afterAll(() =>
-      record(join(sequencesDir, file), played, (step) => !etcdFound || isMarked(step)),
-    );
+    afterAll(() => record(join(sequencesDir, file), played, (step) => !hasEtcd || isMarked(step)));
 
     it.each(sequencesOf(file).map((sequence) => [sequence.name, sequence] as const))(
       '%s',
       async (_, sequence) => {
         const responses = await play(sequence);
 
-        const actual = withAnswers(sequence, responses);
+        const actual = withResponses(sequence, responses);
         played.push(actual);
-        if (!recording) expect(actual).toEqual(sequence);
+        if (!isRecording) expect(actual).toEqual(sequence);
       },
     );
   });
 });
 
-describe.runIf(etcdFound)('etcd 3.4 matches the recorded v2 responses', () => {
+describe.runIf(hasEtcd)('etcd 3.4 matches the recorded v2 responses', () => {
   const play = createPlayer(() => startEtcd(corsArgs), { skipMarked: true });
 
   describe.each(files)('sequences/%s:', (file) => {
@@ -66,9 +64,9 @@ describe.runIf(etcdFound)('etcd 3.4 matches the recorded v2 responses', () => {
       async (_, sequence) => {
         const responses = await play(sequence);
 
-        const actual = withAnswers(sequence, responses);
+        const actual = withResponses(sequence, responses);
         played.push(actual);
-        if (!recording) expect(actual).toEqual(withoutMarked(sequence));
+        if (!isRecording) expect(actual).toEqual(withoutMarked(sequence));
       },
     );
   });
@@ -105,9 +103,9 @@ function createPlayer(
       startServer(),
       ...slowSequences.map(startServer),
     ]);
-    player = await Player.on(url);
+    player = await Player.connect(url);
     const players = await Promise.all(
-      dedicatedUrls.map((dedicatedUrl) => Player.on(dedicatedUrl, { writes: 0 })),
+      dedicatedUrls.map((dedicatedUrl) => Player.connect(dedicatedUrl, { writes: 0 })),
     );
     for (const [i, sequence] of slowSequences.entries()) {
       const responses = players[i]!.play(sequence, options);

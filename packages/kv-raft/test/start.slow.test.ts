@@ -12,11 +12,19 @@ import { RecordingLog } from '@corral/kit/testing';
 import { startEmbeddedStore } from '../src/embedded.js';
 import { startMember } from '../src/server.js';
 import { planCluster } from './support/etcd2.js';
-import { exchange, finish, form, get, membersOf, open, parsed } from './support/exchange.js';
 import {
-  settled,
-  singleMemberWords,
-  start,
+  exchange,
+  readResponse,
+  sendForm,
+  get,
+  listMembers,
+  open,
+  parseV2Response,
+} from './support/exchange.js';
+import {
+  waitForStartup,
+  singleMemberArgs,
+  startFromArgs,
   startOptions,
   temporaryDirectory,
 } from './support/member.js';
@@ -28,12 +36,12 @@ describe('a failed start', () => {
     await once(portHolder, 'listening');
     const { port } = portHolder.address() as AddressInfo;
     const args = [
-      ...singleMemberWords(directory.path),
+      ...singleMemberArgs(directory.path),
       '-listen-client-urls',
       `http://127.0.0.1:${port}`,
     ];
 
-    await expect(start(args)).rejects.toMatchObject({
+    await expect(startFromArgs(args)).rejects.toMatchObject({
       code: 'E_LISTEN',
       message:
         `listen tcp 127.0.0.1:${port}: bind: address already in use. Stop the process that ` +
@@ -42,19 +50,19 @@ describe('a failed start', () => {
     portHolder.close();
 
     // The failed start leaves nothing behind that would block the next one.
-    const member = await start(args);
+    const member = await startFromArgs(args);
     await member.stop({ graceMs: 0 });
   });
 
   it('reports E_LISTEN if a peer address belongs to another machine', async () => {
     await using directory = await temporaryDirectory();
     const args = [
-      ...singleMemberWords(directory.path),
+      ...singleMemberArgs(directory.path),
       '-listen-peer-urls',
       'http://192.0.2.1:2380',
     ];
 
-    await expect(start(args)).rejects.toMatchObject({
+    await expect(startFromArgs(args)).rejects.toMatchObject({
       code: 'E_LISTEN',
       message: expect.stringMatching(
         /^listen tcp 192\.0\.2\.1:2380: bind: cannot assign .* with -listen-peer-urls$/,
@@ -67,7 +75,7 @@ describe('a failed start', () => {
     await mkdir(join(directory.path, 'member'));
     await mkdir(join(directory.path, 'proxy'));
 
-    await expect(start(singleMemberWords(directory.path))).rejects.toMatchObject({
+    await expect(startFromArgs(singleMemberArgs(directory.path))).rejects.toMatchObject({
       code: 'E_DATA_DIR_BOTH',
       message: expect.stringContaining('Both member and proxy directories exist') as string,
     });
@@ -77,13 +85,13 @@ describe('a failed start', () => {
 describe('a restarted member', () => {
   it('keeps its data and IDs, and warns that the discovery URL is ignored', async () => {
     await using directory = await temporaryDirectory();
-    const first = await start(singleMemberWords(directory.path));
-    await settled(first.clientUrls[0]!);
-    await form(first.clientUrls[0]!, 'PUT', '/v2/keys/kept', 'value=yes');
+    const first = await startFromArgs(singleMemberArgs(directory.path));
+    await waitForStartup(first.clientUrls[0]!);
+    await sendForm(first.clientUrls[0]!, 'PUT', '/v2/keys/kept', 'value=yes');
     await first.stop({ graceMs: 1_000 });
     const log = new RecordingLog();
 
-    const restarted = await start(
+    const restarted = await startFromArgs(
       [
         '-name',
         'renamed',
@@ -102,7 +110,7 @@ describe('a restarted member', () => {
     await restarted.stop({ graceMs: 0 });
 
     expect([restarted.memberId, restarted.clusterId]).toEqual([first.memberId, first.clusterId]);
-    expect(parsed(readResponse).node?.value).toBe('yes');
+    expect(parseV2Response(readResponse).node?.value).toBe('yes');
     expect(log.lines).toContainEqual({
       level: 'warn',
       message:
@@ -114,18 +122,18 @@ describe('a restarted member', () => {
 
   it('shows every acknowledged write to its very first reader', async () => {
     await using directory = await temporaryDirectory();
-    const args = singleMemberWords(directory.path);
-    const first = await start(args);
+    const args = singleMemberArgs(directory.path);
+    const first = await startFromArgs(args);
     const url = first.clientUrls[0]!;
-    await settled(url);
+    await waitForStartup(url);
     const puts = Array.from({ length: 300 }, (_unused, i) =>
-      form(url, 'PUT', `/v2/keys/many/${i}`, `value=${'x'.repeat(2_000)}`),
+      sendForm(url, 'PUT', `/v2/keys/many/${i}`, `value=${'x'.repeat(2_000)}`),
     );
     await Promise.all(puts);
     await first.stop({ graceMs: 0 });
 
-    const restarted = await start(args);
-    const { node } = parsed(await get(restarted.clientUrls[0]!, '/v2/keys/many'));
+    const restarted = await startFromArgs(args);
+    const { node } = parseV2Response(await get(restarted.clientUrls[0]!, '/v2/keys/many'));
     await restarted.stop({ graceMs: 0 });
 
     expect(node?.nodes).toHaveLength(300);
@@ -133,10 +141,10 @@ describe('a restarted member', () => {
 
   it('remains a member even with -proxy on', async () => {
     await using directory = await temporaryDirectory();
-    const args = singleMemberWords(directory.path);
-    await (await start(args)).stop({ graceMs: 0 });
+    const args = singleMemberArgs(directory.path);
+    await (await startFromArgs(args)).stop({ graceMs: 0 });
 
-    const restarted = await start([...args, '-proxy', 'on']);
+    const restarted = await startFromArgs([...args, '-proxy', 'on']);
 
     expect(restarted.kind).toBe('member');
     await restarted.stop({ graceMs: 0 });
@@ -146,11 +154,11 @@ describe('a restarted member', () => {
 describe('stopping a member with quick failover', () => {
   it('responds to in-flight requests, and rejects new ones with 503', async () => {
     await using directory = await temporaryDirectory();
-    const member = await start([...singleMemberWords(directory.path), '--failover=quick']);
+    const member = await startFromArgs([...singleMemberArgs(directory.path), '--failover=quick']);
     const url = member.clientUrls[0]!;
-    await settled(url);
+    await waitForStartup(url);
     const inFlight = Array.from({ length: 50 }, (_unused, i) =>
-      form(url, 'PUT', `/v2/keys/flight/${i}`, 'value=1'),
+      sendForm(url, 'PUT', `/v2/keys/flight/${i}`, 'value=1'),
     );
     // A request with an incomplete body. The member keeps running until it has responded to it.
     const unfinished = request(`${url}/v2/keys/flight/unfinished`, {
@@ -171,13 +179,13 @@ describe('stopping a member with quick failover', () => {
     expect([201, 503]).toContain(response.statusCode);
     expect(statuses.filter((status) => status !== 201 && status !== 503)).toEqual([]);
     expect(lateResponse.status).toBe(503);
-    expect(parsed(lateResponse).cause).toBe('etcdserver: server stopped');
+    expect(parseV2Response(lateResponse).cause).toBe('etcdserver: server stopped');
     expect(lateResponse.headers['connection']).toBe('close');
   });
 
   it('closes its watches and releases its ports', async () => {
     await using directory = await temporaryDirectory();
-    const member = await start([...singleMemberWords(directory.path), '--failover=quick']);
+    const member = await startFromArgs([...singleMemberArgs(directory.path), '--failover=quick']);
     const watch = await open(member.clientUrls[0]!, {
       method: 'GET',
       path: '/v2/keys/x?wait=true',
@@ -196,8 +204,8 @@ it('stopping a member with etcd failover fails in-flight requests and closes con
   const peerUrl = 'http://127.0.0.1:2380';
   // The other member never starts, so no write can commit.
   const clusterFlag = `--initial-cluster=alone=${peerUrl},other=http://127.0.0.1:1`;
-  const args = [...singleMemberWords(directory.path), '--name=alone', clusterFlag];
-  const member = await start([...args, '--failover=etcd']);
+  const args = [...singleMemberArgs(directory.path), '--name=alone', clusterFlag];
+  const member = await startFromArgs([...args, '--failover=etcd']);
   const url = member.clientUrls[0]!;
   const watch = await open(url, { method: 'GET', path: '/v2/keys/x?wait=true' });
   const pendingWrite = exchange(url, { method: 'PUT', path: '/v2/keys/a?value=1' });
@@ -205,21 +213,21 @@ it('stopping a member with etcd failover fails in-flight requests and closes con
     (await get(url, '/metrics')).body.includes('etcd_server_proposals_pending 1') || undefined;
   await poll(isWaiting, { what: 'the write', timeoutMs: 15_000, clock: systemClock });
 
-  const watchAborted = expect(finish(watch)).rejects.toThrow('aborted');
+  const watchAborted = expect(readResponse(watch)).rejects.toThrow('aborted');
   await member.stop({ graceMs: 5_000 });
   await watchAborted;
   const response = await pendingWrite;
 
   expect(response.status).toBe(500);
-  expect(parsed(response).cause).toBe('etcdserver: server stopped');
+  expect(parseV2Response(response).cause).toBe('etcdserver: server stopped');
 });
 
 describe('discovery', () => {
   it('bootstraps a cluster of size 1, and makes later members proxies or fails them', async () => {
     await using directory = await temporaryDirectory();
-    const discoveryBackend = await start(singleMemberWords(join(directory.path, 'backing')));
+    const discoveryBackend = await startFromArgs(singleMemberArgs(join(directory.path, 'backing')));
     const url = `${discoveryBackend.clientUrls[0]!}/v2/keys/T`;
-    await form(discoveryBackend.clientUrls[0]!, 'PUT', '/v2/keys/T/_config/size', 'value=1');
+    await sendForm(discoveryBackend.clientUrls[0]!, 'PUT', '/v2/keys/T/_config/size', 'value=1');
     const args = [
       '-name',
       'solo',
@@ -235,8 +243,8 @@ describe('discovery', () => {
       'http://127.0.0.1:9',
     ];
 
-    const solo = await start(args);
-    const members = await membersOf(solo.clientUrls[0]!);
+    const solo = await startFromArgs(args);
+    const members = await listMembers(solo.clientUrls[0]!);
     const surplus = await startMember(
       startOptions(
         [
@@ -251,7 +259,7 @@ describe('discovery', () => {
         new RecordingLog(),
       ),
     );
-    const failedStart = start([
+    const failedStart = startFromArgs([
       ...args,
       '-name',
       'late',
@@ -281,7 +289,7 @@ describe('a proxy’s data directory', () => {
     await using directory = await temporaryDirectory();
     await mkdir(join(directory.path, 'proxy'));
     await writeFile(join(directory.path, 'proxy', 'cluster'), '{"PeerURLs":["http://x:1"]}');
-    const options = startOptions(singleMemberWords(directory.path), new RecordingLog());
+    const options = startOptions(singleMemberArgs(directory.path), new RecordingLog());
 
     const withClusterFile = await startMember(options);
     await rm(join(directory.path, 'proxy', 'cluster'));
@@ -305,7 +313,7 @@ describe('an embedded store', () => {
     };
 
     const first = await startEmbeddedStore(options);
-    const put = await form(first.clientUrl, 'PUT', '/v2/keys/a', 'value=1');
+    const put = await sendForm(first.clientUrl, 'PUT', '/v2/keys/a', 'value=1');
     await first.close();
     const restarted = await startEmbeddedStore(options);
     const readResponse = await get(restarted.clientUrl, '/v2/keys/a');
@@ -314,7 +322,7 @@ describe('an embedded store', () => {
     await mkdir(join(proxyDir, 'proxy'), { recursive: true });
 
     expect(put.status).toBe(201);
-    expect(parsed(readResponse).node?.value).toBe('1');
+    expect(parseV2Response(readResponse).node?.value).toBe('1');
     await expect(startEmbeddedStore({ ...options, dataDir: proxyDir })).rejects.toMatchObject({
       code: 'E_DATA_DIR_BOTH',
     });
@@ -329,7 +337,7 @@ describe('two members that advertise the same client URL', () => {
     const sharedUrlArgs = ['-advertise-client-urls', plans[0]!.url];
 
     const members = await Promise.all(
-      plans.map(({ words: args }) => start([...args, ...sharedUrlArgs], log)),
+      plans.map(({ args }) => startFromArgs([...args, ...sharedUrlArgs], log)),
     );
     const warning = await poll(
       () => log.lines.find(({ message }) => message.includes('advertises the same client URLs')),

@@ -7,7 +7,7 @@ import { Socket } from 'node:net';
 import { systemErrorCode } from '@corral/kit';
 import { expect, it } from 'vitest';
 import { etcd } from '../src/config/flags.js';
-import { singleMemberWords, start, temporaryDirectory } from './support/member.js';
+import { singleMemberArgs, startFromArgs, temporaryDirectory } from './support/member.js';
 import { V3Client } from './support/v3-client.js';
 
 /** Longer than the test timeout. */
@@ -15,7 +15,7 @@ const longGraceMs = 600_000;
 
 it('a stopping member keeps serving open requests, closes idle connections and refuses new ones', async () => {
   await using directory = await temporaryDirectory();
-  const member = await start(singleMemberWords(directory.path), undefined, {}, etcd);
+  const member = await startFromArgs(singleMemberArgs(directory.path), undefined, {}, etcd);
   const [url = ''] = member.clientUrls;
   using watcher = new V3Client(url);
   const watch = watcher.open('watch');

@@ -1,18 +1,18 @@
 // Creates the etcd client for locksmithctl and locksmithd, and formats connection errors.
-import { ClientError, EtcdClient, defaultEndpoints, readEndpointList } from '@corral/etcd-client';
+import { ClientError, EtcdClient, defaultEndpoints, parseEndpointList } from '@corral/etcd-client';
 import {
   TlsFilesError,
-  dialMapFrom,
+  createDialMap,
   dialVariable,
-  homeFrom,
-  hostHere,
+  parseNodeAddress,
+  resolveLocalHost,
   readClientTls,
   withoutPassword,
 } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import type { Options } from './options.js';
 
-export type Means = {
+export type ConnectDependencies = {
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly clock: Clock;
   /** Receives the request trace that -debug enables. */
@@ -23,20 +23,23 @@ export type Means = {
 const timeoutMs = 5_000;
 
 /** Throws TlsFilesError if the certificate files are unusable. */
-export function connect(options: Options, { environment, clock, stderr }: Means): EtcdClient {
+export function connect(
+  options: Options,
+  { environment, clock, stderr }: ConnectDependencies,
+): EtcdClient {
   const files = {
     caFile: options.get('etcd-cafile'),
     certFile: options.get('etcd-certfile'),
     keyFile: options.get('etcd-keyfile'),
   };
   const dialSetting = environment[dialVariable];
-  const dialMap = dialMapFrom(dialSetting);
+  const dialMap = createDialMap(dialSetting);
   const trace = options.has('debug') ? stderr : (): undefined => undefined;
   return new EtcdClient({
-    endpoints: readEndpointList(options.get('endpoint') ?? defaultEndpoints),
+    endpoints: parseEndpointList(options.get('endpoint') ?? defaultEndpoints),
     timeoutMs,
     clock,
-    dialMap: (host) => dialMap(hostHere(host, homeFrom(dialSetting))),
+    dialMap: (host) => dialMap(resolveLocalHost(host, parseNodeAddress(dialSetting))),
     username: options.get('etcd-username'),
     password: options.get('etcd-password'),
     ...readClientTls(files, environment),
@@ -46,7 +49,7 @@ export function connect(options: Options, { environment, clock, stderr }: Means)
 }
 
 /** Explains a failure to connect, or returns undefined for any other kind of error. */
-export function connectionProblem(error: unknown): string | undefined {
+export function describeConnectionError(error: unknown): string | undefined {
   if (error instanceof TlsFilesError) return error.message;
   if (!(error instanceof ClientError) || error.code !== 'E_NO_ENDPOINT') return undefined;
   const attempts = (error.details['tried'] ?? []) as readonly string[];

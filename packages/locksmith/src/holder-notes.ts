@@ -3,7 +3,7 @@
 // fields for them.
 import { EtcdApiError } from '@corral/etcd-client';
 import type { CallOptions, EtcdClient } from '@corral/etcd-client';
-import { partOf } from './lock-keys.js';
+import { escapeKeySegment } from './lock-keys.js';
 
 export type HolderNote = {
   /** Milliseconds since the Unix epoch. */
@@ -54,7 +54,7 @@ export class HolderNotes {
   }
 
   #keyOf(id: string): string {
-    return `${this.#dir}/${partOf(id)}`;
+    return `${this.#dir}/${escapeKeySegment(id)}`;
   }
 }
 

@@ -1,19 +1,19 @@
 // Lists the groups of machines that have their own reboot lock.
 import { isEtcdError } from '@corral/etcd-client';
 import type { CallOptions, EtcdClient } from '@corral/etcd-client';
-import { groupOf, groupsFolder } from './lock-keys.js';
+import { parseGroupName, groupsDir } from './lock-keys.js';
 
 /** Returns the group names in sorted order, starting with '' for the default group. */
 export async function lockGroups(
   { keys }: Pick<EtcdClient, 'keys'>,
   options: CallOptions = {},
 ): Promise<readonly string[]> {
-  const nodes = await keys.get(groupsFolder, { ...options, quorum: true }).then(
+  const nodes = await keys.get(groupsDir, { ...options, quorum: true }).then(
     ({ node }) => node.nodes,
     (error: unknown) => {
       if (isEtcdError(error, 100)) return [];
       throw error;
     },
   );
-  return ['', ...nodes.flatMap(({ key }) => groupOf(key) ?? []).sort()];
+  return ['', ...nodes.flatMap(({ key }) => parseGroupName(key) ?? []).sort()];
 }

@@ -2,21 +2,21 @@
 import { LocksmithError } from './errors.js';
 
 const lockRoot = '/coreos.com/updateengine/rebootlock';
-export const groupsFolder = `${lockRoot}/groups`;
+export const groupsDir = `${lockRoot}/groups`;
 
 /** Returns the etcd directory of a group's lock. '' is the default group. Throws LocksmithError (E_LOCK_GROUP). */
-export function folderOf(group: string): string {
+export function lockDirForGroup(group: string): string {
   if (group === '') return lockRoot;
   if (group === '.' || group === '..') {
     // etcd resolves these as relative paths, which would select another group's lock.
     throw new LocksmithError('E_LOCK_GROUP', `a group cannot have the name "${group}"`);
   }
-  return `${groupsFolder}/${queryEscape(group)}`;
+  return `${groupsDir}/${queryEscape(group)}`;
 }
 
 /** Returns the group name for a directory under `groupsDir`, or undefined if it is not validly escaped. */
-export function groupOf(dir: string): string | undefined {
-  const name = dir.slice(groupsFolder.length + 1).replaceAll('+', ' ');
+export function parseGroupName(dir: string): string | undefined {
+  const name = dir.slice(groupsDir.length + 1).replaceAll('+', ' ');
   try {
     return decodeURIComponent(name);
   } catch {
@@ -25,7 +25,7 @@ export function groupOf(dir: string): string | undefined {
 }
 
 /** Escapes any ID as a single key segment that is neither a relative path nor hidden from listings. */
-export function partOf(id: string): string {
+export function escapeKeySegment(id: string): string {
   if (id === '') return '%';
   return queryEscape(id).replace(/^[._]/, (first) => (first === '.' ? '%2E' : '%5F'));
 }

@@ -72,7 +72,7 @@ export function readOptions(
 }
 
 /** Returns one help row per option: the flag, and its description with its environment variable. */
-export function optionRows(prefix: VariablePrefix): readonly (readonly [string, string])[] {
+export function optionHelpRows(prefix: VariablePrefix): readonly (readonly [string, string])[] {
   return options.map((option) => {
     const { name, kind, usage } = option;
     const variable = kind === 'switch' ? '' : ` [${variableName(option, prefix)}]`;

@@ -2,18 +2,18 @@
 // clients. Every change is a compare-and-swap on the key's index.
 import { ClientError, isEtcdError, isUnmetCondition } from '@corral/etcd-client';
 import type { CallOptions, EtcdClient } from '@corral/etcd-client';
-import { backoff, shellWord } from '@corral/kit';
+import { backoff, shellQuote } from '@corral/kit';
 import type { Clock, Prng } from '@corral/kit';
 import { LocksmithError } from './errors.js';
 import { HolderNotes } from './holder-notes.js';
 import type { HolderNote } from './holder-notes.js';
-import { folderOf } from './lock-keys.js';
+import { lockDirForGroup } from './lock-keys.js';
 import {
-  addsUp,
-  holds,
-  readSemaphore,
-  semaphoreForm,
-  unused,
+  isConsistent,
+  hasHolder,
+  parseSemaphore,
+  formatSemaphore,
+  initialSemaphore,
   withHolder,
   withMax,
   withoutHolder,
@@ -38,7 +38,7 @@ export type LockStatus = {
   readonly problem: string | undefined;
 };
 
-export type Locked =
+export type LockResult =
   /** `taken` means newly acquired. `held` means that the machine already held the lock. */
   { readonly kind: 'taken' | 'held' } | LockFull;
 
@@ -52,7 +52,7 @@ export type LockFull = {
 export type LockOptions = CallOptions & Pick<HolderNote, 'releasedBy'>;
 
 type LockSnapshot = {
-  readonly found: Semaphore;
+  readonly current: Semaphore;
   /** The key's modified index, or undefined if the lock does not exist yet. */
   readonly index: number | undefined;
   /** The etcd index of the response. */
@@ -77,7 +77,7 @@ export class RebootLock {
 
   /** Throws LocksmithError (E_LOCK_GROUP) for an invalid group name. */
   constructor({ etcd, group = '', clock, prng }: RebootLockOptions) {
-    const dir = folderOf(group);
+    const dir = lockDirForGroup(group);
     this.#etcd = etcd;
     this.#key = `${dir}/semaphore`;
     this.#notes = new HolderNotes(etcd, dir);
@@ -90,14 +90,14 @@ export class RebootLock {
    * not a semaphore.
    */
   async status(options: CallOptions = {}): Promise<LockStatus> {
-    const { found: current, text } = await this.#read(options);
+    const { current, text } = await this.#read(options);
     const ids = current.holders ?? [];
     const notes = ids.length === 0 ? [] : await this.#notes.read(ids, options);
     return {
       available: current.semaphore,
       max: current.max,
       holders: ids.map((id, i) => ({ id, note: notes[i] })),
-      problem: addsUp(current) ? undefined : this.#describeInconsistency(current, text),
+      problem: isConsistent(current) ? undefined : this.#describeInconsistency(current, text),
     };
   }
 
@@ -107,10 +107,10 @@ export class RebootLock {
    * LocksmithError (E_LOCK_VALUE or E_LOCK_RACES) or with a client error. The signal only aborts
    * reads and retry delays, because an aborted write would have an unknown outcome.
    */
-  async lock(id: string, reason: string, options: LockOptions = {}): Promise<Locked> {
+  async lock(id: string, reason: string, options: LockOptions = {}): Promise<LockResult> {
     const { releasedBy, ...callOptions } = options;
     const { kind, before, etcdIndex } = await this.#update((current) => {
-      if (holds(current, id)) return current;
+      if (hasHolder(current, id)) return current;
       return current.semaphore <= 0 ? undefined : withHolder(current, id);
     }, callOptions);
     if (kind === 'refused') return { kind: 'full', available: before.semaphore, etcdIndex };
@@ -132,7 +132,7 @@ export class RebootLock {
   /** Returns false if the machine did not hold the lock. */
   async unlock(id: string, options: CallOptions = {}): Promise<boolean> {
     const { kind } = await this.#update(
-      (current) => (holds(current, id) ? withoutHolder(current, id) : current),
+      (current) => (hasHolder(current, id) ? withoutHolder(current, id) : current),
       options,
     );
     if (kind === 'written') await this.#notes.remove(id);
@@ -159,8 +159,8 @@ export class RebootLock {
     const retryDelays = backoff({ firstMs: 4, maxMs: 500, jitter: 1, prng: this.#prng });
     let unconfirmed: UpdateResult | undefined;
     for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
-      const { found: before, index, etcdIndex, text } = await this.#read(options);
-      if (!addsUp(before))
+      const { current: before, index, etcdIndex, text } = await this.#read(options);
+      if (!isConsistent(before))
         throw new LocksmithError('E_LOCK_VALUE', this.#describeInconsistency(before, text));
       const after = change(before);
       if (after === undefined) return { kind: 'refused', before, etcdIndex };
@@ -168,7 +168,7 @@ export class RebootLock {
       if (after === before) return unconfirmed ?? { kind: 'unchanged', before, etcdIndex };
       try {
         const condition = index === undefined ? { prevExist: false } : { prevIndex: index };
-        await this.#etcd.keys.set(this.#key, semaphoreForm(after), condition);
+        await this.#etcd.keys.set(this.#key, formatSemaphore(after), condition);
         return { kind: 'written', before, etcdIndex };
       } catch (error) {
         if (isUnknownOutcome(error)) unconfirmed = { kind: 'written', before, etcdIndex };
@@ -187,14 +187,14 @@ export class RebootLock {
         if (isEtcdError(error, 100)) return undefined;
         throw error;
       });
-    if (response === undefined) return { found: unused, index: undefined, etcdIndex: 0, text: '' };
+    if (response === undefined)
+      return { current: initialSemaphore, index: undefined, etcdIndex: 0, text: '' };
     const { etcdIndex } = response;
     const { value = '', dir, modifiedIndex } = response.node;
-    const current = readSemaphore(value);
-    if (current !== undefined)
-      return { found: current, index: modifiedIndex, etcdIndex, text: value };
+    const current = parseSemaphore(value);
+    if (current !== undefined) return { current, index: modifiedIndex, etcdIndex, text: value };
     const description = dir ? 'a directory' : JSON.stringify(value.slice(0, 100));
-    const removeCommand = `etcdctl rm ${dir ? '--recursive ' : ''}${shellWord(this.#key)}`;
+    const removeCommand = `etcdctl rm ${dir ? '--recursive ' : ''}${shellQuote(this.#key)}`;
     throw new LocksmithError(
       'E_LOCK_VALUE',
       `The value of the lock key is not a semaphore: ${description}. ` +
@@ -205,11 +205,11 @@ export class RebootLock {
   #describeInconsistency(current: Semaphore, text: string): string {
     const { semaphore, max, holders } = current;
     const count = holders?.length ?? 0;
-    const repaired = semaphoreForm({ ...current, semaphore: max - count });
+    const repaired = formatSemaphore({ ...current, semaphore: max - count });
     const args = ['--swap-with-value', text, this.#key, repaired];
     return (
       `The lock is inconsistent: ${semaphore} free and ${count} held do not add up to ${max}. ` +
-      `If the list of holders is correct, fix it with: etcdctl set ${args.map(shellWord).join(' ')}`
+      `If the list of holders is correct, fix it with: etcdctl set ${args.map(shellQuote).join(' ')}`
     );
   }
 }

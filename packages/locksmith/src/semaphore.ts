@@ -10,10 +10,10 @@ export type Semaphore = {
   readonly holders: readonly string[] | null;
 };
 
-export const unused: Semaphore = { semaphore: 1, max: 1, holders: null };
+export const initialSemaphore: Semaphore = { semaphore: 1, max: 1, holders: null };
 
 /** Returns undefined if `text` is not a semaphore. As in Go, missing fields default to 0 or null. */
-export function readSemaphore(text: string): Semaphore | undefined {
+export function parseSemaphore(text: string): Semaphore | undefined {
   const json = tryParseJson(text);
   if (typeof json !== 'object' || json === null || Array.isArray(json)) return undefined;
   const fields = json as Readonly<Record<string, unknown>>;
@@ -25,11 +25,11 @@ export function readSemaphore(text: string): Semaphore | undefined {
   return isValid ? { semaphore, max, holders } : undefined;
 }
 
-export function semaphoreForm({ semaphore, max, holders }: Semaphore): string {
+export function formatSemaphore({ semaphore, max, holders }: Semaphore): string {
   return goJson({ semaphore, max, holders });
 }
 
-export function holds({ holders }: Semaphore, id: string): boolean {
+export function hasHolder({ holders }: Semaphore, id: string): boolean {
   return holders?.includes(id) === true;
 }
 
@@ -49,7 +49,7 @@ export function withMax({ semaphore, max, holders }: Semaphore, newMax: number):
 }
 
 /** Whether the free slots and the holders add up to the maximum. */
-export function addsUp({ semaphore, max, holders }: Semaphore): boolean {
+export function isConsistent({ semaphore, max, holders }: Semaphore): boolean {
   return semaphore + (holders?.length ?? 0) === max;
 }
 

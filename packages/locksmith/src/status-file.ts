@@ -1,7 +1,7 @@
 // Reads and writes this node's update status file.
 import { TooLargeError, readLimitedSync, replaceFile, systemErrorCode } from '@corral/kit';
 import { LocksmithError } from './errors.js';
-import { idleUpdate, readUpdateStatus, updateStatusForm } from './update-status.js';
+import { idleUpdate, readUpdateStatus, formatUpdateStatus } from './update-status.js';
 import type { UpdateStatus } from './update-status.js';
 
 const fileBytesMax = 64 * 1024;
@@ -21,5 +21,5 @@ export function loadStatus(path: string): UpdateStatus {
 }
 
 export function saveStatus(path: string, status: UpdateStatus): void {
-  replaceFile(path, updateStatusForm(status));
+  replaceFile(path, formatUpdateStatus(status));
 }

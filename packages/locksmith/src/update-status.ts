@@ -39,7 +39,7 @@ export const idleUpdate: UpdateStatus = {
 };
 
 /** Formats a status like the output of `update_engine_client -status`. */
-export function updateStatusForm(status: UpdateStatus): string {
+export function formatUpdateStatus(status: UpdateStatus): string {
   const { operation, checkedAt, progress, newVersion, newSize } = status;
   return `LAST_CHECKED_TIME=${Math.floor(checkedAt / 1_000)}
 PROGRESS=${progress.toFixed(6)}

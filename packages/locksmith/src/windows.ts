@@ -45,7 +45,7 @@ export function parseWindow(start: string, length: string): RebootWindow | undef
  * daylight saving change moves later by the size of the gap. If the start time occurs twice, the
  * first occurrence is used.
  */
-export function currentOrNext(window: RebootWindow, clock: Pick<Clock, 'wallTime'>): Period {
+export function currentOrNextPeriod(window: RebootWindow, clock: Pick<Clock, 'wallTime'>): Period {
   const { weekday, hour, minute, lengthMs } = window;
   const now = clock.wallTime();
   const today = new Date(now);

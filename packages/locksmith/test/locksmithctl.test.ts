@@ -8,12 +8,12 @@ import { ManualClock, refusingUrl } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { Io } from '../src/locksmithctl/context.js';
 import { locksmithctl } from './support/locksmithctl.js';
-import type { Ran } from './support/locksmithctl.js';
-import { home, key, useStore } from './support/store.js';
+import type { RunResult } from './support/locksmithctl.js';
+import { lockRoot, lockKey, useCluster } from './support/store.js';
 
-const cluster = useStore();
+const cluster = useCluster();
 
-function run(commandLine: string, io: Partial<Io> = {}): Promise<Ran> {
+function run(commandLine: string, io: Partial<Io> = {}): Promise<RunResult> {
   const environment = { LOCKSMITHCTL_ENDPOINT: cluster().urls.join(','), ...io.environment };
   return locksmithctl(commandLine === '' ? [] : commandLine.split(' '), { ...io, environment });
 }
@@ -58,7 +58,7 @@ describe('locksmithctl command line', () => {
 
     expect(result).toMatchObject({ code: 2, stdout: '', programs: [] });
     expect(result.stderr.slice(0, stderrPrefix.length)).toBe(stderrPrefix);
-    await expect(cluster().client.keys.get(home)).rejects.toMatchObject({ errorCode: 100 });
+    await expect(cluster().client.keys.get(lockRoot)).rejects.toMatchObject({ errorCode: 100 });
   });
 
   it.each(['', 'help', '-h', '--help'])(
@@ -106,7 +106,7 @@ describe('lock, unlock and status', () => {
     });
     expect(await run('unlock')).toMatchObject({ code: 0, stderr: '' });
     expect(await run('unlock m1')).toMatchObject({ code: 0, stderr: '' });
-    expect(await cluster().value(key)).toBe('{"semaphore":2,"max":2,"holders":[]}');
+    expect(await cluster().value(lockKey)).toBe('{"semaphore":2,"max":2,"holders":[]}');
   });
 
   it('suggests the unlock command for a lock that has been held for a long time', async () => {
@@ -140,21 +140,21 @@ describe('lock, unlock and status', () => {
   it.each(['status', 'lock', 'unlock', 'set-max 2', 'reboot'])(
     'fails "%s" with an explanation if the lock’s value is not a semaphore',
     async (commandLine) => {
-      await cluster().client.keys.set(key, 'hello');
+      await cluster().client.keys.set(lockKey, 'hello');
 
       expect(await run(commandLine)).toEqual({
         code: 1,
         stdout: '',
         stderr:
           'The value of the lock key is not a semaphore: "hello". If no machine is rebooting, ' +
-          `remove it, and the next client creates a new lock: etcdctl rm ${key}\n`,
+          `remove it, and the next client creates a new lock: etcdctl rm ${lockKey}\n`,
         programs: [],
       });
     },
   );
 
   it('prints an inconsistent lock and exits with 1', async () => {
-    await cluster().client.keys.set(key, '{"semaphore":1,"max":1,"holders":["m1"]}');
+    await cluster().client.keys.set(lockKey, '{"semaphore":1,"max":1,"holders":["m1"]}');
 
     const result = await run('status');
 
@@ -205,7 +205,7 @@ describe('reboot', () => {
       code: 1,
       stderr: `Error rebooting: ${reason}\nThe lock was released.\n`,
     });
-    expect(await cluster().value(key)).toBe('{"semaphore":1,"max":1,"holders":[]}');
+    expect(await cluster().value(lockKey)).toBe('{"semaphore":1,"max":1,"holders":[]}');
   });
 
   it('keeps a previously held lock if the reboot fails', async () => {
@@ -216,7 +216,7 @@ describe('reboot', () => {
     expect(result.stderr).toBe(
       'own already holds the lock.\nError rebooting: systemctl reboot exited with 1\n',
     );
-    expect(await cluster().value(key)).toBe('{"semaphore":0,"max":1,"holders":["own"]}');
+    expect(await cluster().value(lockKey)).toBe('{"semaphore":0,"max":1,"holders":["own"]}');
   });
 });
 
@@ -251,14 +251,14 @@ describe('options', () => {
     await locksmithctl([...endpointArgs, 'lock', 'm1'], { environment });
     await locksmithctl([...endpointArgs, '-group=b', 'lock', 'm2'], { environment });
 
-    expect(await cluster().value(`${home}/groups/a/semaphore`)).toContain('["m1"]');
-    expect(await cluster().value(`${home}/groups/b/semaphore`)).toContain('["m2"]');
+    expect(await cluster().value(`${lockRoot}/groups/a/semaphore`)).toContain('["m1"]');
+    expect(await cluster().value(`${lockRoot}/groups/b/semaphore`)).toContain('["m2"]');
   });
 
   it('prints each request with -debug', async () => {
     const { stderr } = await run('-debug status');
 
-    expect(stderr).toBe(`GET ${cluster().urls[0]}/v2/keys${key}?quorum=true\n`);
+    expect(stderr).toBe(`GET ${cluster().urls[0]}/v2/keys${lockKey}?quorum=true\n`);
   });
 
   it('authenticates with -etcd-username and -etcd-password', async () => {
@@ -271,7 +271,7 @@ describe('options', () => {
       root.close();
     });
 
-    const lockAsRoot = (password: string): Promise<Ran> =>
+    const lockAsRoot = (password: string): Promise<RunResult> =>
       run('-etcd-username root lock', { environment: { LOCKSMITHCTL_ETCD_PASSWORD: password } });
 
     expect((await lockAsRoot('wrong')).stderr).toMatch(/^Error locking: /);

@@ -6,9 +6,9 @@ import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { RebootLock } from '../src/index.js';
 import type { RebootLockOptions } from '../src/index.js';
-import { home, key, useStore } from './support/store.js';
+import { lockRoot, lockKey, useCluster } from './support/store.js';
 
-const cluster = useStore();
+const cluster = useCluster();
 
 function createLock(overrides: Partial<RebootLockOptions> = {}): RebootLock {
   const etcd = cluster().client;
@@ -21,7 +21,7 @@ describe('the lock’s value', () => {
     const values: (string | undefined)[] = [];
     const recordAfter = async (change: Promise<unknown>): Promise<void> => {
       await change;
-      values.push(await cluster().value(key));
+      values.push(await cluster().value(lockKey));
     };
 
     await recordAfter(lock.setMax(2));
@@ -47,7 +47,7 @@ describe('the lock’s value', () => {
 
     for (const id of ['\u{1F600}', '\uFFFD', '<a>', 'B']) await lock.lock(id, 'test');
 
-    expect(await cluster().value(key)).toBe(
+    expect(await cluster().value(lockKey)).toBe(
       '{"semaphore":0,"max":4,"holders":["\\u003ca\\u003e","B","\uFFFD","\u{1F600}"]}',
     );
   });
@@ -59,36 +59,36 @@ describe('the lock’s value', () => {
     ['{"semaphore":1,"max":1}', 1, []],
     ['{"max":1,"holders":["m1"]}', 0, ['m1']],
   ])('is read correctly when another client wrote %s', async (text, available, ids) => {
-    await cluster().client.keys.set(key, text);
+    await cluster().client.keys.set(lockKey, text);
 
     const status = await createLock().status();
 
     expect(status).toMatchObject({ available, max: 1, problem: undefined });
     expect(status.holders.map(({ id }) => id)).toEqual(ids);
-    expect(await cluster().value(key)).toBe(text);
+    expect(await cluster().value(lockKey)).toBe(text);
   });
 
   it.each(['no JSON', '', '[]', 'null', '{"semaphore":"1"}', '{"holders":[1]}', '{"max":1.5}'])(
     'is rejected with E_LOCK_VALUE and left unchanged if it is %j',
     async (text) => {
-      await cluster().client.keys.set(key, text);
+      await cluster().client.keys.set(lockKey, text);
       const lock = createLock();
       const expectedError = {
         code: 'E_LOCK_VALUE',
-        message: expect.stringContaining(key) as string,
+        message: expect.stringContaining(lockKey) as string,
       };
 
       await expect(lock.status()).rejects.toMatchObject(expectedError);
       await expect(lock.lock('a', 'test')).rejects.toMatchObject(expectedError);
       await expect(lock.unlock('a')).rejects.toMatchObject(expectedError);
       await expect(lock.setMax(2)).rejects.toMatchObject(expectedError);
-      expect(await cluster().value(key)).toBe(text);
+      expect(await cluster().value(lockKey)).toBe(text);
     },
   );
 
   it('is reported and left unchanged if it is inconsistent', async () => {
     const text = '{"max":2,"semaphore":2,"holders":["a"]}';
-    await cluster().client.keys.set(key, text);
+    await cluster().client.keys.set(lockKey, text);
     const lock = createLock();
     const repaired = '{"semaphore":1,"max":2,"holders":["a"]}';
 
@@ -97,10 +97,10 @@ describe('the lock’s value', () => {
       max: 2,
       problem:
         'The lock is inconsistent: 2 free and 1 held do not add up to 2. If the list of holders is correct, fix it with: ' +
-        `etcdctl set --swap-with-value '${text}' ${key} '${repaired}'`,
+        `etcdctl set --swap-with-value '${text}' ${lockKey} '${repaired}'`,
     });
     await expect(lock.unlock('a')).rejects.toMatchObject({ code: 'E_LOCK_VALUE' });
-    expect(await cluster().value(key)).toBe(text);
+    expect(await cluster().value(lockKey)).toBe(text);
   });
 });
 
@@ -126,14 +126,14 @@ describe('lock holders', () => {
       expect((await lock.status()).holders).toEqual([{ id, note }]);
 
       await lock.unlock(id);
-      const { node } = await cluster().client.keys.get(`${home}/holders`);
+      const { node } = await cluster().client.keys.get(`${lockRoot}/holders`);
       expect(node.nodes).toEqual([]);
     },
   );
 
   it('reports no note for another client’s holder or an unparsable note', async () => {
-    await cluster().client.keys.set(key, '{"semaphore":0,"max":2,"holders":["a","b"]}');
-    await cluster().client.keys.set(`${home}/holders/a`, 'since yesterday');
+    await cluster().client.keys.set(lockKey, '{"semaphore":0,"max":2,"holders":["a","b"]}');
+    await cluster().client.keys.set(`${lockRoot}/holders/a`, 'since yesterday');
 
     expect((await createLock().status()).holders).toEqual([
       { id: 'a', note: undefined },
@@ -146,9 +146,9 @@ describe('lock groups', () => {
   it('gives each group its own lock, at the key that locksmith uses', async () => {
     await createLock({ group: "a/b c*'" }).lock('m1', 'test');
 
-    const { node } = await cluster().client.keys.get(`${home}/groups`);
-    expect(node.nodes.map((child) => child.key)).toEqual([`${home}/groups/a%2Fb+c%2A%27`]);
-    expect(await cluster().value(`${home}/groups/a%2Fb+c%2A%27/semaphore`)).toContain('["m1"]');
+    const { node } = await cluster().client.keys.get(`${lockRoot}/groups`);
+    expect(node.nodes.map((child) => child.key)).toEqual([`${lockRoot}/groups/a%2Fb+c%2A%27`]);
+    expect(await cluster().value(`${lockRoot}/groups/a%2Fb+c%2A%27/semaphore`)).toContain('["m1"]');
     expect((await createLock().status()).holders).toEqual([]);
   });
 
@@ -165,7 +165,7 @@ it('reports the status of an unused lock without creating it', async () => {
     problem: undefined,
   });
 
-  await expect(cluster().client.keys.get(home)).rejects.toMatchObject({ errorCode: 100 });
+  await expect(cluster().client.keys.get(lockRoot)).rejects.toMatchObject({ errorCode: 100 });
 });
 
 describe('concurrent updates', () => {
@@ -176,7 +176,7 @@ describe('concurrent updates', () => {
     const { client } = cluster();
     const { keys } = client;
     const set = (...args: Parameters<typeof keys.set>): Promise<unknown> =>
-      args[0] === key ? intercept(() => keys.set(...args)) : keys.set(...args);
+      args[0] === lockKey ? intercept(() => keys.set(...args)) : keys.set(...args);
     const get = keys.get.bind(keys);
     const remove = keys.delete.bind(keys);
     return {
@@ -193,7 +193,7 @@ describe('concurrent updates', () => {
     });
 
     expect(await createLock({ etcd }).lock('a', 'test')).toEqual({ kind: 'taken' });
-    expect(await cluster().value(key)).toBe('{"semaphore":4,"max":5,"holders":["a"]}');
+    expect(await cluster().value(lockKey)).toBe('{"semaphore":4,"max":5,"holders":["a"]}');
   });
 
   it('fails with E_LOCK_RACES if every attempt loses a race', async () => {
@@ -225,14 +225,14 @@ describe('concurrent updates', () => {
       expect(await lock.setMax(2)).toBe(1);
       expect(await lock.lock('a', 'test')).toEqual({ kind: 'taken' });
       expect(await lock.unlock('a')).toBe(true);
-      expect(await cluster().value(key)).toBe('{"semaphore":2,"max":2,"holders":[]}');
+      expect(await cluster().value(lockKey)).toBe('{"semaphore":2,"max":2,"holders":[]}');
     },
   );
 });
 
 it('never grants more than 3 slots to 50 machines spread across all members', async () => {
   await createLock().setMax(3);
-  const { etcdIndex } = await cluster().client.keys.get(key, { quorum: true });
+  const { etcdIndex } = await cluster().client.keys.get(lockKey, { quorum: true });
   const machines = Array.from({ length: 50 }, (_, i) => {
     const etcd = new EtcdClient({ endpoints: [cluster().urls[i % 3] ?? ''] });
     onTestFinished(() => etcd.close());
@@ -249,9 +249,9 @@ it('never grants more than 3 slots to 50 machines spread across all members', as
   await Promise.all([lockAll(), ...winners.map(({ id, lock }) => lock.unlock(id))]);
 
   expect(winners).toHaveLength(3);
-  const finalState = await cluster().client.keys.get(key, { quorum: true });
+  const finalState = await cluster().client.keys.get(lockKey, { quorum: true });
   let changes = 0;
-  for await (const { node } of cluster().client.watch(key, { waitIndex: etcdIndex + 1 })) {
+  for await (const { node } of cluster().client.watch(lockKey, { waitIndex: etcdIndex + 1 })) {
     const { semaphore, holders } = JSON.parse(node.value ?? '') as {
       readonly semaphore: number;
       readonly holders: readonly string[];

@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import { idleUpdate, updateStatusForm } from '@corral/locksmith';
+import { idleUpdate, formatUpdateStatus } from '@corral/locksmith';
 import { saveStatus } from '../src/status-file.js';
 import { runUpdateEngineClient } from '../src/update-engine-client/run.js';
 
@@ -33,14 +33,14 @@ it('prints and resets the status', () => {
     operation: 'UPDATE_STATUS_DOWNLOADING',
     progress: 0.5,
   } as const;
-  expect(run('-status')).toEqual([0, updateStatusForm(idleUpdate), '']);
+  expect(run('-status')).toEqual([0, formatUpdateStatus(idleUpdate), '']);
   expect(existsSync(statusFile)).toBe(false);
   saveStatus(statusFile, downloading);
-  expect(run('--status')).toEqual([0, updateStatusForm(downloading), '']);
+  expect(run('--status')).toEqual([0, formatUpdateStatus(downloading), '']);
 
   expect(run('-reset_status')).toEqual([0, '', '']);
 
-  expect(readFileSync(statusFile, 'utf8')).toBe(updateStatusForm(idleUpdate));
+  expect(readFileSync(statusFile, 'utf8')).toBe(formatUpdateStatus(idleUpdate));
 });
 
 it.each([

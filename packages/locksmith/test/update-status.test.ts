@@ -1,6 +1,6 @@
 // Tests the text format of the update status, which matches the output of update_engine_client.
 import { describe, expect, it } from 'vitest';
-import { idleUpdate, readUpdateStatus, updateStatusForm } from '@corral/locksmith';
+import { idleUpdate, readUpdateStatus, formatUpdateStatus } from '@corral/locksmith';
 import type { UpdateStatus } from '@corral/locksmith';
 
 const downloading: UpdateStatus = {
@@ -13,7 +13,7 @@ const downloading: UpdateStatus = {
 
 describe('update status format', () => {
   it('round-trips the lines of update_engine_client', () => {
-    const text = updateStatusForm(downloading);
+    const text = formatUpdateStatus(downloading);
 
     expect(text).toBe(
       'LAST_CHECKED_TIME=1420571353\nPROGRESS=0.250000\nCURRENT_OP=UPDATE_STATUS_DOWNLOADING\n' +
@@ -31,7 +31,7 @@ describe('update status format', () => {
   it('escapes newlines, so that a value cannot inject another line', () => {
     const newVersion = 'a\nCURRENT_OP=UPDATE_STATUS_UPDATED_NEED_REBOOT';
 
-    const text = updateStatusForm({ ...idleUpdate, newVersion });
+    const text = formatUpdateStatus({ ...idleUpdate, newVersion });
 
     expect(readUpdateStatus(text).operation).toBe('UPDATE_STATUS_IDLE');
   });

@@ -2,7 +2,7 @@
 // and 25 October 2026.
 import { ManualClock } from '@corral/kit/testing';
 import { beforeEach, describe, expect, it, vi } from 'vitest';
-import { currentOrNext, parseWindow } from '../src/index.js';
+import { currentOrNextPeriod, parseWindow } from '../src/index.js';
 
 beforeEach(() => {
   vi.stubEnv('TZ', 'Europe/Berlin');
@@ -13,7 +13,7 @@ function formatPeriod(now: string, start: string, length: string): string {
   const window = parseWindow(start, length);
   if (window === undefined) throw new Error('no window');
   const clock = new ManualClock({ wallTime: Date.parse(`${now}:00Z`) });
-  const { begin, end } = currentOrNext(window, clock);
+  const { begin, end } = currentOrNextPeriod(window, clock);
   return [begin, end].map((time) => new Date(time).toISOString().slice(0, 16)).join(' ');
 }
 

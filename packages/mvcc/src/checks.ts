@@ -3,7 +3,7 @@
 // undefined.
 import type { MvccError } from './requests/errors.js';
 import type { KeyRange } from './requests/key-range.js';
-import { isEmptyRange, isInUnion, keyRange, openEnd, unionOf } from './requests/key-range.js';
+import { isEmptyRange, isInUnion, keyRange, openEnd, unionRanges } from './requests/key-range.js';
 import type {
   Bytes,
   DeleteRangeRequest,
@@ -14,7 +14,7 @@ import type {
   TxnRequest,
   WatchCreateRequest,
 } from './requests/requests.js';
-import { filterOf } from './watch/watch-filter.js';
+import { createWatchFilter } from './watch/watch-filter.js';
 
 /** The maximum lease TTL in seconds, about 285 years. */
 export const leaseTtlMax = 9_000_000_000;
@@ -42,7 +42,7 @@ export function checkLeaseGrant(request: LeaseGrantRequest): MvccError | undefin
 }
 
 export function checkWatch(request: WatchCreateRequest): MvccError | undefined {
-  return isEmptyRange(filterOf(request).range) ? 'emptyRange' : undefined;
+  return isEmptyRange(createWatchFilter(request).range) ? 'emptyRange' : undefined;
 }
 
 /**
@@ -107,7 +107,7 @@ function collectChanges(branch: readonly RequestOp[]): Changes {
     const range = keyRange(requestDeleteRange.key, requestDeleteRange.rangeEnd);
     if (!isEmptyRange(range)) directRanges.push(range);
   }
-  let deleted = unionOf(directRanges, []);
+  let deleted = unionRanges(directRanges, []);
   const puts = new Set<Bytes>();
   const addPuts = (keys: Iterable<Bytes>): boolean => {
     for (const key of keys) {
@@ -124,7 +124,7 @@ function collectChanges(branch: readonly RequestOp[]): Changes {
     if (failure.error !== undefined) return failure;
     // Only one of the two branches runs, so both may put the same key.
     if (!addPuts(new Set([...success.puts, ...failure.puts]))) return duplicateKeyResult;
-    deleted = unionOf(unionOf(deleted, success.deleted), failure.deleted);
+    deleted = unionRanges(unionRanges(deleted, success.deleted), failure.deleted);
   }
   for (const { requestPut } of branch) {
     if (requestPut !== undefined && !addPuts([requestPut.key])) return duplicateKeyResult;

@@ -40,17 +40,25 @@ export type {
 // Users and roles
 export { Access } from './auth/access.js';
 export { AuthStore, rootName } from './auth/auth-store.js';
-export { nobody } from './auth/records.js';
-export type { Asker, AuthData, AuthError, Permission, Right, Role, User } from './auth/records.js';
+export { anonymous } from './auth/records.js';
+export type {
+  Requester,
+  AuthData,
+  AuthError,
+  Permission,
+  AccessType,
+  Role,
+  User,
+} from './auth/records.js';
 
 // The state machine
 export { MvccStore } from './mvcc-store.js';
 export type { SnapshotInProgress } from './mvcc-store.js';
 export type { Lease } from './keyspace/lease-book.js';
 export type { WatchOptions } from './watch/watch-filter.js';
-export type { WatchListener, WatchReading, Watcher } from './watch/watch-hub.js';
-export { MvccSnapshotError, refused } from './requests/errors.js';
-export type { MvccError, Refused, Result } from './requests/errors.js';
+export type { WatchListener, WatchReadResult, Watcher } from './watch/watch-hub.js';
+export { MvccSnapshotError, errorResult } from './requests/errors.js';
+export type { MvccError, ErrorResult, Result } from './requests/errors.js';
 
 // Request validation that does not depend on the store
 export {
@@ -63,3 +71,23 @@ export {
   leaseTtlMax,
 } from './checks.js';
 export { isReadOnly, isSerializable } from './keyspace/transaction.js';
+
+// Deprecated aliases for names that earlier releases exported.
+export {
+  /** @deprecated Use `anonymous`. */
+  anonymous as nobody,
+  /** @deprecated Use `Requester`. */
+  type Requester as Asker,
+  /** @deprecated Use `AccessType`. */
+  type AccessType as Right,
+} from './auth/records.js';
+export type {
+  /** @deprecated Use `WatchReadResult`. */
+  WatchReadResult as WatchReading,
+} from './watch/watch-hub.js';
+export {
+  /** @deprecated Use `errorResult`. */
+  errorResult as refused,
+  /** @deprecated Use `ErrorResult`. */
+  type ErrorResult as Refused,
+} from './requests/errors.js';

@@ -1,16 +1,21 @@
 // The v3 store as a deterministic state machine: requests from the log go in, and responses and
 // events come out. It uses no clock, randomness or promises.
-import { deleteKeys, endLease, putKey, refusalOfPut } from './keyspace/changes.js';
+import { deleteKeys, revokeLease, putKey, validatePut } from './keyspace/changes.js';
 import { contentHash } from './snapshot/content-hash.js';
 import type { Result } from './requests/errors.js';
-import { refused } from './requests/errors.js';
+import { errorResult } from './requests/errors.js';
 import { keyRange } from './requests/key-range.js';
-import { keyspaceOf } from './snapshot/foreign-content.js';
-import type { ForeignContent } from './snapshot/foreign-content.js';
+import { importKeyspace } from './snapshot/foreign-content.js';
+import type { ImportedContent } from './snapshot/foreign-content.js';
 import { Keyspace } from './keyspace/keyspace.js';
 import type { Lease } from './keyspace/lease-book.js';
-import { Pace, finished, holdingCompaction, stepsMaxByDefault } from './keyspace/pace.js';
-import type { Parts } from './keyspace/pace.js';
+import {
+  StepBudget,
+  runToCompletion,
+  withCompactionHeld,
+  defaultStepsMax,
+} from './keyspace/pace.js';
+import type { Incremental } from './keyspace/pace.js';
 import { rangeInParts, readRange } from './keyspace/range.js';
 import { readTxnInParts } from './keyspace/read-txn.js';
 import type {
@@ -29,16 +34,16 @@ import type {
 } from './requests/requests.js';
 import { readSnapshot } from './snapshot/snapshot-reader.js';
 import { SnapshotWriter } from './snapshot/snapshot-writer.js';
-import { versionsInOrder } from './snapshot/versions.js';
+import { listVersions } from './snapshot/versions.js';
 import {
   isReadOnly,
-  isShort,
+  isShortTxn,
   planInParts,
-  refusalOfPlan,
-  refusalOfRevision,
+  validatePlan,
+  validateRevision,
   runPlanInParts,
-  runShort,
-  workOf,
+  runShortTxn,
+  estimateWork,
 } from './keyspace/transaction.js';
 import type { WatchOptions } from './watch/watch-filter.js';
 import type { WatchListener, Watcher } from './watch/watch-hub.js';
@@ -55,7 +60,7 @@ export class MvccStore {
   #keyspace = new Keyspace();
   readonly #hub = new WatchHub(this.#keyspace);
   /** Shared by all reads, because many short ones may start in one event-loop iteration. */
-  readonly #readBudget = new Pace(stepsMaxByDefault);
+  readonly #readBudget = new StepBudget(defaultStepsMax);
   /**
    * Steps that incremental writes have done since one of them last yielded. Many may run in one
    * event-loop iteration.
@@ -88,13 +93,13 @@ export class MvccStore {
   }
 
   put(request: PutRequest): Result<PutResponse> {
-    const error = refusalOfPut(this.#keyspace, request);
-    if (error !== undefined) return refused(error);
+    const error = validatePut(this.#keyspace, request);
+    if (error !== undefined) return errorResult(error);
     return this.#publish(putKey(this.#keyspace, request, this.revision + 1));
   }
 
   deleteRange(request: DeleteRangeRequest): Result<DeleteRangeResponse> {
-    return finished(this.deleteRangeInParts(request, Infinity));
+    return runToCompletion(this.deleteRangeInParts(request, Infinity));
   }
 
   /**
@@ -103,8 +108,8 @@ export class MvccStore {
    */
   *deleteRangeInParts(
     request: DeleteRangeRequest,
-    stepsMax = stepsMaxByDefault,
-  ): Parts<Result<DeleteRangeResponse>> {
+    stepsMax = defaultStepsMax,
+  ): Incremental<Result<DeleteRangeResponse>> {
     const range = keyRange(request.key, request.rangeEnd);
     const work = this.#keyspace.stepsToDelete(range, request.prevKv);
     const revision = this.revision + 1;
@@ -115,7 +120,7 @@ export class MvccStore {
   }
 
   txn(request: TxnRequest): Result<TxnResponse> {
-    return this.shortTxn(request) ?? finished(this.txnInParts(request, Infinity));
+    return this.shortTxn(request) ?? runToCompletion(this.txnInParts(request, Infinity));
   }
 
   /**
@@ -123,25 +128,25 @@ export class MvccStore {
    * for any other transaction.
    */
   shortTxn(request: TxnRequest): Result<TxnResponse> | undefined {
-    if (!isShort(request)) return undefined;
-    const response = runShort(this.#keyspace, request);
-    return typeof response === 'string' ? refused(response) : this.#publish(response);
+    if (!isShortTxn(request)) return undefined;
+    const response = runShortTxn(this.#keyspace, request);
+    return typeof response === 'string' ? errorResult(response) : this.#publish(response);
   }
 
   /** Runs any transaction incrementally. See `deleteRangeInParts`. */
-  *txnInParts(request: TxnRequest, customStepsMax?: number): Parts<Result<TxnResponse>> {
+  *txnInParts(request: TxnRequest, customStepsMax?: number): Incremental<Result<TxnResponse>> {
     const keyspace = this.#keyspace;
-    const stepsMax = customStepsMax ?? stepsMaxByDefault;
+    const stepsMax = customStepsMax ?? defaultStepsMax;
     const plan = yield* planInParts(
       keyspace,
       request,
       this.revision,
       this.#budgetFor(customStepsMax),
     );
-    const error = refusalOfPlan(keyspace, plan);
-    if (error !== undefined) return refused(error);
+    const error = validatePlan(keyspace, plan);
+    if (error !== undefined) return errorResult(error);
     const revision = this.revision + 1;
-    const work = workOf(keyspace, plan, stepsMax);
+    const work = estimateWork(keyspace, plan, stepsMax);
     const response = yield* this.#writeIsolated({ work, stepsMax }, (copy, partStepsMax) =>
       runPlanInParts(copy, plan, { revision, stepsMax: partStepsMax }),
     );
@@ -153,8 +158,8 @@ export class MvccStore {
    * `continueCompaction` frees their memory later.
    */
   compact(revision: number): Result<HeaderResponse> {
-    if (revision <= this.compactRevision) return refused('compacted');
-    if (revision > this.revision) return refused('futureRevision');
+    if (revision <= this.compactRevision) return errorResult('compacted');
+    if (revision > this.revision) return errorResult('futureRevision');
     this.#keyspace.compact(revision);
     return this.#publish(this.#header());
   }
@@ -164,8 +169,8 @@ export class MvccStore {
    * a later revision than this store has notice the discontinuity.
    */
   leaveOutRevisions(count: number): void {
-    this.#keyspace.leaveOut(count);
-    this.#hub.tell();
+    this.#keyspace.bumpRevision(count);
+    this.#hub.notify();
   }
 
   /**
@@ -173,7 +178,7 @@ export class MvccStore {
    * bulk get their tombstones now, so each of them costs twice as much. Returns true if more can be
    * freed now. A snapshot in progress holds compaction back, so call this again after it finishes.
    */
-  continueCompaction(versionsMax = stepsMaxByDefault / 2): boolean {
+  continueCompaction(versionsMax = defaultStepsMax / 2): boolean {
     return this.#keyspace.continueCompaction(versionsMax);
   }
 
@@ -185,8 +190,8 @@ export class MvccStore {
   /** Grants a lease with a `ttl` in seconds. `id` must not be 0n, which means no lease. */
   grant(id: bigint, ttl: number): Result<LeaseGrantResponse> {
     const { leases } = this.#keyspace;
-    if (id === 0n) return refused('leaseNotFound');
-    if (leases.get(id) !== undefined) return refused('leaseExists');
+    if (id === 0n) return errorResult('leaseNotFound');
+    if (leases.get(id) !== undefined) return errorResult('leaseExists');
     leases.add(id, ttl, 0);
     return this.#publish({ ...this.#header(), id, ttl });
   }
@@ -196,7 +201,7 @@ export class MvccStore {
    * it is an error only if all are unknown.
    */
   revoke(ids: readonly bigint[]): Result<HeaderResponse> {
-    return finished(this.revokeInParts(ids, Infinity));
+    return runToCompletion(this.revokeInParts(ids, Infinity));
   }
 
   /**
@@ -205,24 +210,24 @@ export class MvccStore {
    */
   *revokeInParts(
     ids: readonly bigint[],
-    stepsMax = stepsMaxByDefault,
-  ): Parts<Result<HeaderResponse>> {
+    stepsMax = defaultStepsMax,
+  ): Incremental<Result<HeaderResponse>> {
     const leases = ids.filter((id) => this.#keyspace.leases.get(id) !== undefined);
-    if (leases.length === 0) return refused('leaseNotFound');
+    if (leases.length === 0) return errorResult('leaseNotFound');
     for (const id of leases) {
       const work = this.#keyspace.leases.get(id)?.keys.size ?? 0;
       const revision = this.revision + 1;
       yield* this.#writeIsolated({ work, stepsMax }, (keyspace, partStepsMax) =>
-        endLease(keyspace, id, { revision, stepsMax: partStepsMax }),
+        revokeLease(keyspace, id, { revision, stepsMax: partStepsMax }),
       );
-      this.#hub.tell();
+      this.#hub.notify();
     }
     return this.#publish(this.#header());
   }
 
   /** Records a lease renewal at `logIndex` of the server's log. */
   renew(id: bigint, logIndex: number): Result<HeaderResponse> {
-    if (!this.#keyspace.leases.renew(id, logIndex)) return refused('leaseNotFound');
+    if (!this.#keyspace.leases.renew(id, logIndex)) return errorResult('leaseNotFound');
     return this.#publish(this.#header());
   }
 
@@ -237,7 +242,7 @@ export class MvccStore {
 
   /** Runs a read-only transaction, which does not have to go through the log. */
   readTxn(request: TxnRequest): Result<TxnResponse> {
-    return finished(this.readTxnInParts(request));
+    return runToCompletion(this.readTxnInParts(request));
   }
 
   /**
@@ -250,15 +255,15 @@ export class MvccStore {
   ): Generator<undefined, Result<TxnResponse>> {
     if (!isReadOnly(request)) throw new Error('readTxn cannot run a transaction that may write');
     const keyspace = this.#keyspace;
-    return holdingCompaction(
+    return withCompactionHeld(
       keyspace,
       readTxnInParts(keyspace, request, this.#budgetFor(stepsMax)),
     );
   }
 
   range(request: RangeRequest): Result<RangeResponse> {
-    const error = refusalOfRevision(this.#keyspace, Math.max(request.revision, 0));
-    if (error !== undefined) return refused(error);
+    const error = validateRevision(this.#keyspace, Math.max(request.revision, 0));
+    if (error !== undefined) return errorResult(error);
     return { ok: true, response: readRange(this.#keyspace, request) };
   }
 
@@ -268,10 +273,10 @@ export class MvccStore {
     stepsMax?: number,
   ): Generator<undefined, Result<RangeResponse>> {
     const keyspace = this.#keyspace;
-    const error = refusalOfRevision(keyspace, Math.max(request.revision, 0));
-    if (error !== undefined) return refused(error);
+    const error = validateRevision(keyspace, Math.max(request.revision, 0));
+    if (error !== undefined) return errorResult(error);
     const parts = rangeInParts(keyspace, request, keyspace.revision, this.#budgetFor(stepsMax));
-    return { ok: true, response: yield* holdingCompaction(keyspace, parts) };
+    return { ok: true, response: yield* withCompactionHeld(keyspace, parts) };
   }
 
   /**
@@ -288,13 +293,13 @@ export class MvccStore {
    * equal content get equal hashes.
    */
   hash(revision: number): Result<HashKvResponse> {
-    return finished(this.hashInParts(revision, Infinity));
+    return runToCompletion(this.hashInParts(revision, Infinity));
   }
 
   /** Like `hash`, but yields every `versionsMax` versions so that writes can continue. */
   *hashInParts(revision: number, versionsMax = 5000): Generator<undefined, Result<HashKvResponse>> {
-    const error = refusalOfRevision(this.#keyspace, Math.max(revision, 0));
-    if (error !== undefined) return refused(error);
+    const error = validateRevision(this.#keyspace, Math.max(revision, 0));
+    if (error !== undefined) return errorResult(error);
     const fields = { ...this.#header(), compactRevision: this.compactRevision };
     const end = revision === 0 ? this.revision : revision;
     const hash = yield* contentHash(this.#keyspace, end, versionsMax);
@@ -307,7 +312,7 @@ export class MvccStore {
    */
   versionsInParts(versionsMax = 5000): Generator<undefined, readonly KeyValue[]> {
     const keyspace = this.#keyspace;
-    return holdingCompaction(keyspace, versionsInOrder(keyspace, versionsMax));
+    return withCompactionHeld(keyspace, listVersions(keyspace, versionsMax));
   }
 
   /**
@@ -326,29 +331,29 @@ export class MvccStore {
    * resume from their next revision.
    */
   restore(chunks: Iterable<Uint8Array>): void {
-    finished(this.restoreInParts(chunks))();
+    runToCompletion(this.restoreInParts(chunks))();
   }
 
   /**
    * Like `restore`, but incremental. The store is unchanged until the function that the generator
    * returns is called.
    */
-  *restoreInParts(chunks: Iterable<Uint8Array>): Parts<() => void> {
+  *restoreInParts(chunks: Iterable<Uint8Array>): Incremental<() => void> {
     const keyspace = yield* readSnapshot(chunks);
     return () => {
       this.#keyspace = keyspace;
-      this.#hub.adopt(keyspace);
+      this.#hub.replaceKeyspace(keyspace);
     };
   }
 
   /** Replaces the store's content with content imported from another store. */
-  load(content: ForeignContent): void {
-    this.#keyspace = keyspaceOf(content);
-    this.#hub.adopt(this.#keyspace);
+  load(content: ImportedContent): void {
+    this.#keyspace = importKeyspace(content);
+    this.#hub.replaceKeyspace(this.#keyspace);
   }
 
-  #budgetFor(stepsMax: number | undefined): Pace {
-    return stepsMax === undefined ? this.#readBudget : new Pace(stepsMax);
+  #budgetFor(stepsMax: number | undefined): StepBudget {
+    return stepsMax === undefined ? this.#readBudget : new StepBudget(stepsMax);
   }
 
   #header(): HeaderResponse {
@@ -362,8 +367,8 @@ export class MvccStore {
    */
   *#writeIsolated<Response>(
     { work, stepsMax }: { readonly work: number; readonly stepsMax: number },
-    write: (keyspace: Keyspace, stepsMax: number) => Parts<Response>,
-  ): Parts<Response> {
+    write: (keyspace: Keyspace, stepsMax: number) => Incremental<Response>,
+  ): Incremental<Response> {
     const keyspace = this.#keyspace;
     if (this.#writeSteps > 0 && this.#writeSteps + work >= stepsMax) {
       yield;
@@ -376,7 +381,7 @@ export class MvccStore {
     const release = keyspace.holdCompaction(-1);
     try {
       const response = yield* write(copy, stepsMax);
-      keyspace.become(copy);
+      keyspace.commitCopy(copy);
       return response;
     } finally {
       release();
@@ -384,7 +389,7 @@ export class MvccStore {
   }
 
   #publish<Response>(response: Response): Result<Response> {
-    this.#hub.tell();
+    this.#hub.notify();
     return { ok: true, response };
   }
 }

@@ -1,6 +1,6 @@
 // Tests permission checks, including a comparison with a model that checks single keys, and changes
 // to users and roles.
-import type { Asker, Permission } from '@corral/mvcc';
+import type { Requester, Permission } from '@corral/mvcc';
 import { Access, AuthStore, MvccStore } from '@corral/mvcc';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
@@ -25,7 +25,7 @@ function createAuthStore(permissions: readonly Permission[]): AuthStore {
   return auth;
 }
 
-const requesterFor = (name: string, { revision }: AuthStore): Asker => ({ name, revision });
+const requesterFor = (name: string, { revision }: AuthStore): Requester => ({ name, revision });
 
 describe('range permissions', () => {
   const permission = fc.record({ permType: fc.nat({ max: 2 }), key, rangeEnd });

@@ -15,10 +15,17 @@ import { MvccStore, checkTxn } from '@corral/mvcc';
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import * as arbitrary from './support/arbitraries.js';
-import { answerJson, ask, etcd, readStream, requestJson, startEtcd } from './support/gateway.js';
+import {
+  responseJson,
+  post,
+  etcdPath,
+  readStream,
+  requestJson,
+  startEtcd,
+} from './support/gateway.js';
 
-const hasEtcd = existsSync(etcd);
-if (!hasEtcd) console.log(`mvcc: no ${etcd} found, skipping the comparison`);
+const hasEtcd = existsSync(etcdPath);
+if (!hasEtcd) console.log(`mvcc: no ${etcdPath} found, skipping the comparison`);
 
 const errorMessages: Partial<Record<MvccError, string>> = {
   compacted: 'etcdserver: mvcc: required revision has been compacted',
@@ -58,16 +65,16 @@ it.runIf(hasEtcd)('returns the same responses, revisions and events as a real et
 
   for (const [stepIndex, step] of fc.sample(request, { seed, numRuns: 500 }).entries()) {
     const { ours, path, body } = applyStep(store, step);
-    expect({ seed, at: stepIndex, body, answer: await ask(url, path, body) }).toEqual({
+    expect({ seed, stepIndex, body, response: await post(url, path, body) }).toEqual({
       seed,
-      at: stepIndex,
+      stepIndex,
       body,
-      answer: ours,
+      response: ours,
     });
   }
 
   for (const leaseId of ids) {
-    const etcdResponse = await ask(url, 'lease/timetolive', { ID: String(leaseId), keys: true });
+    const etcdResponse = await post(url, 'lease/timetolive', { ID: String(leaseId), keys: true });
     const { keys = [] } = etcdResponse as { keys?: string[] };
     const etcdKeys = keys.map((key) => Buffer.from(key, 'base64').toString('latin1'));
     expect([seed, leaseId, etcdKeys.sort()]).toEqual([
@@ -90,7 +97,7 @@ function readOurHistory(store: MvccStore): unknown[] {
   if (result.kind === 'compacted') throw new Error('the compacted revision cannot be watched');
   return result.events.map(({ type, ...event }) => ({
     ...(type === 1 ? { type: 'DELETE' } : {}),
-    ...(answerJson(event) as object),
+    ...(responseJson(event) as object),
   }));
 }
 
@@ -160,7 +167,7 @@ function applyStep(store: MvccStore, step: Request): Comparison {
 }
 
 const toGatewayResult = (result: Result<object>): unknown =>
-  result.ok ? answerJson(result.response) : errorMessages[result.error];
+  result.ok ? responseJson(result.response) : errorMessages[result.error];
 
 /** Maps a small number to a revision near the current one. */
 const recentRevision = (store: MvccStore, back: number): number =>
@@ -194,7 +201,7 @@ function recentTxn(store: MvccStore, { compare, success, failure }: TxnRequest):
 
 /** True if the transaction has both an open-ended deletion and a put that ignores its value or lease. */
 function crashesEtcd(request: TxnRequest): boolean {
-  const text = JSON.stringify(answerJson(request));
+  const text = JSON.stringify(responseJson(request));
   return (
     text.includes('"ignore_') && /"request_delete_range":\{[^}]*"range_end":"AA=="/u.test(text)
   );

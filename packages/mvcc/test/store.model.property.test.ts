@@ -7,7 +7,7 @@ import { NaiveStore } from '@corral/mvcc/testing';
 import { MvccStore, checkTxn } from '@corral/mvcc';
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { Watched } from './model/watched.js';
+import { CheckedWatcher } from './model/watched.js';
 import * as arbitrary from './support/arbitraries.js';
 import { range } from './support/requests.js';
 
@@ -26,7 +26,7 @@ const kinds = {
       weight: 4,
       arbitrary: arbitrary.shortTxn.filter((request) => checkTxn(request, 128) === undefined),
     },
-    { weight: 1, arbitrary: arbitrary.neighbours },
+    { weight: 1, arbitrary: arbitrary.bulkDeletableKeys },
   ),
   range: arbitrary.range,
   beginRange: fc.record({ request: arbitrary.range, stepsMax: fc.integer({ min: 1, max: 4 }) }),
@@ -38,21 +38,18 @@ const kinds = {
   continueReads: fc.integer({ min: 1, max: 3 }),
   /** The distance from the current revision. */
   compact: fc.integer({ min: -1, max: 6 }),
-  continueCompaction: fc.record({
-    versionsMax: fc.integer({ min: 1, max: 5 }),
-    onSecond: onFollower,
-  }),
+  continueCompaction: fc.record({ versionsMax: fc.integer({ min: 1, max: 5 }), onFollower }),
   grant: lease,
   revoke: fc.array(lease, { maxLength: 2 }),
   renew: lease,
   watch: fc.record({
     options: arbitrary.watch,
     pausesAll: fc.boolean(),
-    onSecond: onFollower,
+    onFollower,
     fromOldest: fc.boolean(),
   }),
   pause: watcherIndex,
-  read: fc.record({ which: watcherIndex, maxBytes: fc.constantFrom(1, 300, 5000) }),
+  read: fc.record({ watcherIndex, maxBytes: fc.constantFrom(1, 300, 5000) }),
   close: watcherIndex,
   beginSnapshot: fc.constant(undefined),
   pullSnapshot: fc.record({ chunks: fc.nat({ max: 9 }), maxBytes: fc.constantFrom(1, 60, 500) }),
@@ -68,26 +65,26 @@ const unwrap = (result: Result<unknown>): unknown => (result.ok ? result.respons
 
 /** An incremental read in progress, and the model's result from when it started. */
 type PendingRead = {
-  readonly parts: Iterator<undefined, Result<unknown>>;
+  readonly task: Iterator<undefined, Result<unknown>>;
   readonly expected: unknown;
 };
 
 class Harness {
   readonly #store = new MvccStore();
   readonly #model = new NaiveStore();
-  readonly #watchers: Watched[] = [];
+  readonly #watchers: CheckedWatcher[] = [];
   /** All applied steps. `#applied` counts how many of them the follower has. */
   readonly #log: Step[] = [];
   readonly #follower = new MvccStore();
   #applied = 0;
   #pendingReads: PendingRead[] = [];
-  #snapshot: { pull: SnapshotInProgress; at: number; chunks: Uint8Array[] } | undefined;
+  #snapshot: { writer: SnapshotInProgress; logLength: number; chunks: Uint8Array[] } | undefined;
 
   constructor() {
     const watchAll = { key: '', rangeEnd: '\0', startRevision: 0, filters: [], prevKv: true };
     this.run(['grant', 7n]);
     for (const store of [this.#store, this.#follower]) {
-      this.#watchers.push(new Watched(store, this.#model, watchAll, () => undefined));
+      this.#watchers.push(new CheckedWatcher(store, this.#model, watchAll, () => undefined));
     }
   }
 
@@ -177,28 +174,28 @@ class Harness {
         const options = request.fromOldest
           ? { ...request.options, startRevision: oldest }
           : request.options;
-        this.#watchers.push(new Watched(store, this.#model, options, onEvents));
+        this.#watchers.push(new CheckedWatcher(store, this.#model, options, onEvents));
         break;
       }
       case 'pause':
         this.#watchers[request]?.pause();
         break;
       case 'read':
-        this.#watchers[request.which]?.read(request.maxBytes);
+        this.#watchers[request.watcherIndex]?.read(request.maxBytes);
         break;
       case 'close':
         this.#watchers[request]?.close();
         break;
       case 'beginRange':
         this.#pendingReads.push({
-          parts: this.#store.rangeInParts(request.request, request.stepsMax),
+          task: this.#store.rangeInParts(request.request, request.stepsMax),
           expected: this.#model.range(request.request),
         });
         this.#continueReads(1);
         break;
       case 'beginReadTxn':
         this.#pendingReads.push({
-          parts: this.#store.readTxnInParts(request.request, request.stepsMax),
+          task: this.#store.readTxnInParts(request.request, request.stepsMax),
           expected: this.#model.txn(request.request),
         });
         this.#continueReads(1);
@@ -207,7 +204,11 @@ class Harness {
         this.#continueReads(request);
         break;
       case 'beginSnapshot':
-        this.#snapshot ??= { pull: this.#store.beginSnapshot(), at: this.#log.length, chunks: [] };
+        this.#snapshot ??= {
+          writer: this.#store.beginSnapshot(),
+          logLength: this.#log.length,
+          chunks: [],
+        };
         break;
       case 'pullSnapshot':
         for (let remaining = request.chunks; remaining > 0; remaining -= 1)
@@ -221,7 +222,7 @@ class Harness {
   }
 
   #continueReads(partsMax: number): void {
-    this.#pendingReads = this.#pendingReads.filter(({ parts: task, expected }) => {
+    this.#pendingReads = this.#pendingReads.filter(({ task, expected }) => {
       for (let remaining = partsMax; remaining > 0; remaining -= 1) {
         const progress = task.next();
         if (progress.done !== true) continue;
@@ -232,8 +233,8 @@ class Harness {
     });
   }
 
-  #targetStore(request: { onSecond: boolean }): MvccStore {
-    return request.onSecond ? this.#follower : this.#store;
+  #targetStore(request: { onFollower: boolean }): MvccStore {
+    return request.onFollower ? this.#follower : this.#store;
   }
 
   /**
@@ -241,7 +242,7 @@ class Harness {
    * already ahead of it.
    */
   #pullSnapshot(maxBytes: number): void {
-    const { pull: writer, at: logLength, chunks } = this.#snapshot ?? {};
+    const { writer, logLength, chunks } = this.#snapshot ?? {};
     if (writer === undefined || logLength === undefined || chunks === undefined) return;
     const chunk = writer.next(maxBytes);
     if (chunk !== undefined) {

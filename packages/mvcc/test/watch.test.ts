@@ -1,12 +1,12 @@
 // Tests live notifications and how lagging watchers catch up.
-import type { WatchReading } from '@corral/mvcc';
+import type { WatchReadResult } from '@corral/mvcc';
 import { MvccStore, checkWatch } from '@corral/mvcc';
 import { expect, it } from 'vitest';
 import { deleteRange, put, txn } from './support/requests.js';
-import { textOf, watch } from './support/told.js';
+import { formatEvents, watch } from './support/told.js';
 
-const formatReadResult = (result: WatchReading): string =>
-  result.kind === 'events' ? textOf(result.events) : `compacted ${result.compactRevision}`;
+const formatReadResult = (result: WatchReadResult): string =>
+  result.kind === 'events' ? formatEvents(result.events) : `compacted ${result.compactRevision}`;
 
 it('delivers a revision as one batch, in operation order', () => {
   const store = new MvccStore();

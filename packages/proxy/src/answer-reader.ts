@@ -4,14 +4,14 @@ import { CodedError } from '@corral/kit';
 export class AnswerError extends CodedError<'E_PROXY_ANSWER'> {}
 
 /** The result of parsing one chunk of a response. */
-export type Piece = {
+export type ResponseChunk = {
   /** Present only in the chunk that completes the head. */
-  readonly head: AnswerHead | undefined;
+  readonly head: ResponseHead | undefined;
   readonly body: Buffer;
-  readonly isOver: boolean;
+  readonly isLast: boolean;
 };
 
-export type AnswerHead = {
+export type ResponseHead = {
   readonly status: number;
   /** The header lines, each ending in CRLF, without hop-by-hop headers. */
   readonly lines: string;
@@ -20,7 +20,7 @@ export type AnswerHead = {
 };
 
 /** Headers that apply to a single connection and are not forwarded (RFC 9110, 7.6.1). */
-export const hopByHop: ReadonlySet<string> = new Set([
+export const hopByHopHeaders: ReadonlySet<string> = new Set([
   'connection',
   'keep-alive',
   'proxy-authenticate',
@@ -34,7 +34,7 @@ export const hopByHop: ReadonlySet<string> = new Set([
 ]);
 
 /** Whether the response may be Go's "404 page not found" for an unknown path, judging by its status and length. */
-export function mayLackPath({ status, length }: AnswerHead): boolean {
+export function mayBeUnknownPath({ status, length }: ResponseHead): boolean {
   return status === 404 && length === String('404 page not found\n'.length);
 }
 
@@ -50,7 +50,7 @@ const noBytes: Buffer = Buffer.alloc(0);
 const lineFeed = 10;
 
 /** Parses the response to one request. */
-export class AnswerReader {
+export class ResponseParser {
   /** The bytes that followed the end of the response. */
   rest = noBytes;
   readonly #hasBody: boolean;
@@ -66,17 +66,17 @@ export class AnswerReader {
   }
 
   /** Whether closing the connection marks the end of the response. */
-  get isEndless(): boolean {
+  get endsAtClose(): boolean {
     return this.#bytesRemaining === Infinity;
   }
 
   /** Whether the connection can be reused for another request. */
-  get keeps(): boolean {
+  get isKeepAlive(): boolean {
     return this.#isKeepAlive;
   }
 
   /** Throws `AnswerError` if the bytes are not a valid response. */
-  read(bytes: Buffer): Piece {
+  read(bytes: Buffer): ResponseChunk {
     if (this.#hasHead) return this.#readBody(undefined, bytes);
     const buffered =
       this.#partialHead.length === 0 ? bytes : Buffer.concat([this.#partialHead, bytes]);
@@ -84,7 +84,7 @@ export class AnswerReader {
     if (end < 0) {
       if (buffered.length > headBytesMax) throw malformedError('its headers are too long');
       this.#partialHead = buffered;
-      return { head: undefined, body: noBytes, isOver: false };
+      return { head: undefined, body: noBytes, isLast: false };
     }
     if (interimStatusPattern.test(buffered.toString('latin1', 0, 16))) {
       this.#partialHead = noBytes;
@@ -95,19 +95,19 @@ export class AnswerReader {
     return this.#readBody(head, buffered.subarray(end + headEnd.length));
   }
 
-  #readBody(head: AnswerHead | undefined, bytes: Buffer): Piece {
+  #readBody(head: ResponseHead | undefined, bytes: Buffer): ResponseChunk {
     if (this.#chunkedDecoder !== undefined) {
       const { body, end } = this.#chunkedDecoder.read(bytes);
       if (end !== undefined) this.rest = bytes.subarray(end);
-      return { head, body, isOver: end !== undefined };
+      return { head, body, isLast: end !== undefined };
     }
     const body = bytes.subarray(0, this.#bytesRemaining);
     this.#bytesRemaining -= body.length;
     if (body.length < bytes.length) this.rest = bytes.subarray(body.length);
-    return { head, body, isOver: this.#bytesRemaining === 0 };
+    return { head, body, isLast: this.#bytesRemaining === 0 };
   }
 
-  #readHead(text: string): AnswerHead {
+  #readHead(text: string): ResponseHead {
     const [statusLine = '', ...lines] = text.split('\r\n');
     const [, version, code = ''] = statusLinePattern.exec(statusLine) ?? [];
     if (version === undefined) throw malformedError('its status line is invalid or unsupported');
@@ -116,14 +116,14 @@ export class AnswerReader {
     for (const line of lines) {
       const name = headerLinePattern.exec(line)?.[1]?.toLowerCase();
       if (name === undefined) throw malformedError('a header is malformed');
-      const isHopByHop = hopByHop.has(name);
+      const isHopByHop = hopByHopHeaders.has(name);
       if (!isHopByHop) forwardedLines += `${line}\r\n`;
       if (!isHopByHop && name !== 'content-length') continue;
       const value = line.slice(name.length + 1).trim();
       const previous = connectionHeaders.get(name);
       connectionHeaders.set(name, previous === undefined ? value : `${previous}, ${value}`);
     }
-    const connectionOptions = namesIn(connectionHeaders.get('connection'));
+    const connectionOptions = parseConnectionHeader(connectionHeaders.get('connection'));
     const length = connectionHeaders.get('content-length');
     this.#isKeepAlive = version === '1' && !connectionOptions.includes('close');
     this.#selectFraming(Number(code), length, connectionHeaders.get('transfer-encoding'));
@@ -205,14 +205,14 @@ class ChunkedDecoder {
 }
 
 /** Returns the header names that a Connection header lists. */
-export function namesIn(connection: string | undefined): readonly string[] {
+export function parseConnectionHeader(connection: string | undefined): readonly string[] {
   if (connection === undefined) return [];
   return connection.split(',').map((name) => name.trim().toLowerCase());
 }
 
 /** Removes the headers that a Connection header lists. */
 function removeHeaders(lines: string, connectionOptions: readonly string[]): string {
-  const names = connectionOptions.filter((name) => name !== 'close' && !hopByHop.has(name));
+  const names = connectionOptions.filter((name) => name !== 'close' && !hopByHopHeaders.has(name));
   if (names.length === 0) return lines;
   const isKept = (line: string): boolean =>
     !names.includes(line.split(':', 1)[0]?.toLowerCase() ?? '');

@@ -4,11 +4,11 @@
 import { STATUS_CODES } from 'node:http';
 import type { IncomingHttpHeaders, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
-import { WholeRequests, giveToNode } from '@corral/kit';
-import type { Connections } from '@corral/kit';
-import type { AnswerHead, Piece } from './answer-reader.js';
+import { FastPathParser, passToNodeServer } from '@corral/kit';
+import type { ConnectionTracker } from '@corral/kit';
+import type { ResponseHead, ResponseChunk } from './answer-reader.js';
 
-export type WholeRequest = {
+export type BufferedRequest = {
   readonly method: string;
   readonly url: string;
   readonly headers: IncomingHttpHeaders;
@@ -18,31 +18,31 @@ export type WholeRequest = {
 /** The sender of one request. */
 export interface Client {
   readonly address: string;
-  readonly isGone: boolean;
+  readonly isDisconnected: boolean;
   /** Called if the client disconnects before it has received its response. */
-  onGone: (() => void) | undefined;
+  onDisconnect: (() => void) | undefined;
   /** Writes a chunk of the response. If it returns false, the next chunk must wait until `onDrain` is called. */
-  pass(chunk: Piece, onDrain: () => void): boolean;
+  write(chunk: ResponseChunk, onDrain: () => void): boolean;
   /** Closes the connection because the response cannot be completed. */
-  breakOff(): void;
+  abort(): void;
 }
 
 export class NodeClient implements Client {
   readonly address: string;
-  onGone: (() => void) | undefined;
+  onDisconnect: (() => void) | undefined;
   readonly #response: ServerResponse;
 
   constructor(response: ServerResponse) {
     this.address = response.req.socket.remoteAddress ?? '';
     this.#response = response;
-    response.once('close', () => this.onGone?.());
+    response.once('close', () => this.onDisconnect?.());
   }
 
-  get isGone(): boolean {
+  get isDisconnected(): boolean {
     return this.#response.destroyed;
   }
 
-  pass({ head, body, isOver: isLast }: Piece, onDrain: () => void): boolean {
+  write({ head, body, isLast }: ResponseChunk, onDrain: () => void): boolean {
     const response = this.#response;
     if (head !== undefined) response.writeHead(head.status, toRawHeaders(head.lines));
     if (isLast) {
@@ -59,7 +59,7 @@ export class NodeClient implements Client {
     return isFlushed;
   }
 
-  breakOff(): void {
+  abort(): void {
     this.#response.destroy();
   }
 }
@@ -72,26 +72,26 @@ function toRawHeaders(lines: string): string[] {
   });
 }
 
-export type PlainService = {
-  readonly clients: Connections;
+export type FastPathService = {
+  readonly clients: ConnectionTracker;
   /** If set, writes skip the fast path, and are rejected by the regular handler. */
   readonly isReadonly: boolean;
   /** If set, each connection closes after its current response. */
   isClosing: boolean;
-  readonly answer: (request: WholeRequest, client: Client) => void;
+  readonly handleRequest: (request: BufferedRequest, client: Client) => void;
 };
 
-const fastPathParser = new WholeRequests();
+const fastPathParser = new FastPathParser();
 
 /**
  * A client connection on the fast path. Data that arrives while a request is in flight stays in the
  * socket's buffer.
  */
-export class PlainClient implements Client {
+export class FastPathClient implements Client {
   readonly address: string;
-  isGone = false;
-  onGone: (() => void) | undefined;
-  readonly #service: PlainService;
+  isDisconnected = false;
+  onDisconnect: (() => void) | undefined;
+  readonly #service: FastPathService;
   readonly #socket: Socket;
   readonly #toNodeServer: (socket: Socket) => void;
   #isRequestPending = false;
@@ -100,7 +100,7 @@ export class PlainClient implements Client {
 
   /** Serves `socket`, starting with `firstBytes`, until a request arrives that must go to `toNodeServer`. */
   constructor(
-    service: PlainService,
+    service: FastPathService,
     socket: Socket,
     toNodeServer: (socket: Socket) => void,
     firstBytes: Buffer,
@@ -123,7 +123,7 @@ export class PlainClient implements Client {
       socket.unshift(bytes);
       return;
     }
-    const { isReadonly, clients, answer: handleRequest } = this.#service;
+    const { isReadonly, clients, handleRequest } = this.#service;
     const request = fastPathParser.read(bytes, socket);
     const isRejected = isReadonly && request?.method !== 'GET';
     if (request === undefined || request.length < bytes.length || isRejected) {
@@ -135,7 +135,7 @@ export class PlainClient implements Client {
     handleRequest(request, this);
   };
 
-  pass({ head, body, isOver: isLast }: Piece, onDrain: () => void): boolean {
+  write({ head, body, isLast }: ResponseChunk, onDrain: () => void): boolean {
     const socket = this.#socket;
     let prefix = head === undefined ? '' : this.#formatHead(head);
     let suffix = '';
@@ -149,7 +149,7 @@ export class PlainClient implements Client {
     return isFlushed;
   }
 
-  #formatHead({ status, lines, length }: AnswerHead): string {
+  #formatHead({ status, lines, length }: ResponseHead): string {
     this.#isLastResponse = this.#service.isClosing;
     this.#isChunked = length === undefined && status !== 204 && status !== 304;
     let text = `HTTP/1.1 ${status} ${STATUS_CODES[status] ?? ''}\r\n${lines}`;
@@ -181,7 +181,7 @@ export class PlainClient implements Client {
     this.#socket.resume();
   };
 
-  breakOff(): void {
+  abort(): void {
     this.#socket.destroy();
   }
 
@@ -196,8 +196,8 @@ export class PlainClient implements Client {
   };
 
   readonly #onDisconnect = (): void => {
-    this.isGone = true;
-    this.onGone?.();
+    this.isDisconnected = true;
+    this.onDisconnect?.();
   };
 
   #fallBackToNode(bytes: Buffer): void {
@@ -206,6 +206,6 @@ export class PlainClient implements Client {
     socket.off('end', this.#onEnd);
     socket.off('error', this.#onError);
     socket.off('close', this.#onDisconnect);
-    giveToNode(socket, bytes, this.#toNodeServer);
+    passToNodeServer(socket, bytes, this.#toNodeServer);
   }
 }

@@ -9,10 +9,10 @@ import {
   readInitialCluster,
   readListening,
   readLogging,
-  settingsIn,
+  createSettings,
 } from '@corral/server-kit';
 import type {
-  Collected,
+  CollectedFlags,
   Environment,
   Flag,
   FlagKind,
@@ -20,7 +20,7 @@ import type {
   Program,
 } from '@corral/server-kit';
 import { peersFile } from './directory.js';
-import { proxyFlags, readProxy } from './flags.js';
+import { proxyFlags, readProxySettings } from './flags.js';
 
 type Row = readonly [name: string, kind: FlagKind, fallback: string, help: string];
 
@@ -54,7 +54,7 @@ const memberFlags = (
   idle: 'only members use it',
 }));
 
-export const etcdProxy: Program = {
+export const etcdProxyProgram: Program = {
   name: 'etcd-proxy',
   version: '2.3.8',
   defaults: '2.3',
@@ -125,7 +125,7 @@ export function readProxyConfig(
   args: readonly string[],
   environment: Environment,
 ): FlagsResult<ProxyConfig> {
-  return readFlags({ program: etcdProxy, words: args, environment }, (collected) => {
+  return readFlags({ program: etcdProxyProgram, words: args, environment }, (collected) => {
     const config = toProxyConfig(collected);
     checkBootstrapFlags(collected.given, config);
     checkCanStart(config);
@@ -133,16 +133,16 @@ export function readProxyConfig(
   });
 }
 
-function toProxyConfig(collected: Collected) {
-  const settings = settingsIn(collected);
+function toProxyConfig(collected: CollectedFlags) {
+  const settings = createSettings(collected);
   const { text, optional } = settings;
   const warnings = [...collected.warnings];
   return {
     name: text('name'),
     dataDir: readDataDir(settings, warnings),
     ...readLogging(settings, warnings),
-    ...readListening(settings, etcdProxy, warnings),
-    ...readProxy(settings),
+    ...readListening(settings, etcdProxyProgram, warnings),
+    ...readProxySettings(settings),
     initialCluster: readInitialCluster(text('initial-cluster')),
     initialAdvertisePeerUrls: [],
     discovery: optional('discovery'),

@@ -11,8 +11,8 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { CodedError, decodeText, errorMessage, readLimitedSync } from '@corral/kit';
-import type { Clock, Dialling, Logger, Timer } from '@corral/kit';
-import { Connections, fetchCluster, isUnknownPath, whyWithoutV2 } from '@corral/etcd-client';
+import type { Clock, DialOptions, Logger, Timer } from '@corral/kit';
+import { Connections, fetchCluster, isUnknownPath, explainMissingV2 } from '@corral/etcd-client';
 import type { Endpoints } from './endpoints.js';
 
 const fileBytesMax = 1024 * 1024;
@@ -28,7 +28,7 @@ const fastRefreshMs = 100;
  */
 const refreshAfterFailureMs = 500;
 
-export type DirectoryOptions = {
+export type MemberDirectoryOptions = {
   readonly dataDir: string;
   /** The peer URLs from flags or discovery. Those saved in the data directory take precedence. */
   readonly peerUrls: readonly string[];
@@ -36,9 +36,9 @@ export type DirectoryOptions = {
   readonly endpoints: Endpoints;
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly dialling: Dialling;
+  readonly dialling: DialOptions;
   /** Whether a client URL points back to this proxy. */
-  readonly isOwn: (url: string) => boolean;
+  readonly isSelf: (url: string) => boolean;
 };
 
 /** The file in which a proxy saves the peer URLs. */
@@ -46,8 +46,8 @@ export function peersFile(dataDir: string): string {
   return join(dataDir, 'proxy', 'cluster');
 }
 
-export class Directory {
-  readonly #options: DirectoryOptions;
+export class MemberDirectory {
+  readonly #options: MemberDirectoryOptions;
   readonly #file: string;
   #peerUrls: readonly string[];
   #clusterId: string | undefined;
@@ -59,7 +59,7 @@ export class Directory {
   readonly #closing = new AbortController();
 
   /** Throws ProxyError when the data directory cannot be used. */
-  constructor(options: DirectoryOptions) {
+  constructor(options: MemberDirectoryOptions) {
     this.#options = options;
     this.#file = peersFile(options.dataDir);
     this.#peerUrls = this.#loadPeerUrls() ?? options.peerUrls;
@@ -116,7 +116,7 @@ export class Directory {
   }
 
   #isUsable(url: string): boolean {
-    const { isOwn: isSelf, logger } = this.#options;
+    const { isSelf, logger } = this.#options;
     if (!/^https?:\/\/[^/]/.test(url)) {
       logger.warn('proxy: a member advertises a URL that this proxy cannot dial', { url });
       return false;
@@ -130,7 +130,7 @@ export class Directory {
    * Called when a member responds with "404 page not found". Checks once per URL whether the member
    * lacks the v2 API, and logs the reason.
    */
-  async examine(url: string): Promise<void> {
+  async diagnoseMissingV2(url: string): Promise<void> {
     if (this.#diagnosedUrls.has(url)) return;
     this.#diagnosedUrls.add(url);
     const { dialling: dialOptions, logger } = this.#options;
@@ -139,7 +139,7 @@ export class Directory {
     const request = { method: 'GET', path: '/v2/members', timeoutMs: fetchTimeoutMs } as const;
     const result = await connections.exchange(url, { ...request, signal });
     const lacksV2 = result.ok && isUnknownPath(result.answer);
-    const reason = lacksV2 ? await whyWithoutV2(connections, url, signal) : undefined;
+    const reason = lacksV2 ? await explainMissingV2(connections, url, signal) : undefined;
     connections.close();
     if (reason !== undefined)
       logger.error('proxy: a member cannot serve clients', { url, why: reason });

@@ -49,7 +49,7 @@ export class Endpoints {
       .map((endpoint) => endpoint.url);
   }
 
-  failed(url: string, now: number): void {
+  markFailed(url: string, now: number): void {
     const endpoint = this.#list.find((candidate) => candidate.url === url);
     if (endpoint !== undefined) endpoint.unavailableUntil = now + this.#failureWaitMs;
   }

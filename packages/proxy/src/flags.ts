@@ -33,9 +33,9 @@ export const proxyFlags: readonly Flag[] = [
   ),
 ];
 
-export type ProxySettings = ReturnType<typeof readProxy>;
+export type ProxySettings = ReturnType<typeof readProxySettings>;
 
-export function readProxy({ text, number }: Settings) {
+export function readProxySettings({ text, number }: Settings) {
   const mode = text('proxy');
   return {
     proxy: mode === 'on' || mode === 'readonly' ? mode : 'off',
@@ -46,3 +46,9 @@ export function readProxy({ text, number }: Settings) {
     proxyReadTimeoutMs: number('proxy-read-timeout'),
   } as const;
 }
+
+// Deprecated aliases for names that earlier releases exported.
+export {
+  /** @deprecated Use `readProxySettings`. */
+  readProxySettings as readProxy,
+};

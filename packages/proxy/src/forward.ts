@@ -5,12 +5,12 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { pathForLog } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
-import { hopByHop, mayLackPath, namesIn } from './answer-reader.js';
-import type { Piece } from './answer-reader.js';
-import type { Client, WholeRequest } from './client.js';
+import { hopByHopHeaders, mayBeUnknownPath, parseConnectionHeader } from './answer-reader.js';
+import type { ResponseChunk } from './answer-reader.js';
+import type { Client, BufferedRequest } from './client.js';
 import type { Endpoints } from './endpoints.js';
-import type { Asker, MemberConnection, MemberConnections } from './member-connections.js';
-import type { Probes } from './probes.js';
+import type { ResponseListener, MemberConnection, ConnectionPool } from './member-connections.js';
+import type { MemberProber } from './probes.js';
 import type { ProxyMetrics, RequestLine } from './proxy-metrics.js';
 
 export type ForwardOptions = {
@@ -20,12 +20,12 @@ export type ForwardOptions = {
   /** Called when a response suggests that an endpoint lacks the v2 API. */
   readonly onMissingPath: (url: string) => void;
   readonly metrics: ProxyMetrics;
-  readonly members: MemberConnections;
-  readonly probes: Pick<Probes, 'allServe' | 'servingFirst'>;
+  readonly members: ConnectionPool;
+  readonly probes: Pick<MemberProber, 'areAllServing' | 'sortServingFirst'>;
   readonly clock: Clock;
   readonly logger: Logger;
   /** Identifies this proxy in Via headers. A request that already contains it is in a forwarding loop. */
-  readonly mark: string;
+  readonly viaToken: string;
 };
 
 /**
@@ -50,13 +50,13 @@ const v3RangePattern = /^\/v3[a-z]*\/kv\/range$/;
 /** Forwards `request` and sends the response to `client`. Never rejects. */
 export async function forward(
   options: ForwardOptions,
-  request: WholeRequest,
+  request: BufferedRequest,
   client: Client,
 ): Promise<void> {
   const { endpoints, clock, logger, members, metrics, probes } = options;
   const startedAt = clock.now();
-  if ((request.headers.via ?? '').includes(options.mark)) {
-    refuse(
+  if ((request.headers.via ?? '').includes(options.viaToken)) {
+    sendError(
       client,
       502,
       'proxy: forwarding loop: this request has already passed through this proxy',
@@ -64,42 +64,42 @@ export async function forward(
     return;
   }
   const isShared = isPipelinableRead(request);
-  let urls = endpoints.available(startedAt, isShared ? members.shared?.url : undefined);
-  if (!probes.allServe(urls)) {
-    urls = await probes.servingFirst(urls);
-    if (client.isGone) return;
+  let urls = endpoints.available(startedAt, isShared ? members.pipelined?.url : undefined);
+  if (!probes.areAllServing(urls)) {
+    urls = await probes.sortServingFirst(urls);
+    if (client.isDisconnected) return;
   }
   if (urls.length === 0) {
-    metrics.dropped(request, 'zero_endpoints');
-    refuse(client, 503, errorMessages.nobody);
+    metrics.recordDropped(request, 'zero_endpoints');
+    sendError(client, 503, errorMessages.noEndpoints);
     return;
   }
   const isSafeToRetry =
     request.method === 'GET' || request.method === 'HEAD' || v3RangePattern.test(request.url);
-  const wireRequest = serializeRequest(request, client.address, options.mark);
+  const wireRequest = serializeRequest(request, client.address, options.viaToken);
   let triedCount = 0;
   for (const url of urls) {
     triedCount += 1;
-    const exchange = { options, url, request, client, text: wireRequest, startedAt };
-    const connection = isShared ? members.share(url) : members.take(url, true);
+    const exchange = { options, url, request, client, wireRequest, startedAt };
+    const connection = isShared ? members.acquirePipelined(url) : members.acquire(url, true);
     let attempt = await tryEndpoint(exchange, connection);
-    if (attempt.kind === 'failed' && attempt.stale && isSafeToRetry && !client.isGone) {
-      attempt = await tryEndpoint(exchange, members.take(url, false));
+    if (attempt.kind === 'failed' && attempt.stale && isSafeToRetry && !client.isDisconnected) {
+      attempt = await tryEndpoint(exchange, members.acquire(url, false));
     }
     if (attempt.kind === 'answered') return;
-    if (client.isGone) {
+    if (client.isDisconnected) {
       logger.info('proxy: a client closed request prematurely', { path: pathForLog(request.url) });
       return;
     }
     markFailed(options, request, { url, reason: attempt.reason });
     if (attempt.sent && !isSafeToRetry) {
-      metrics.dropped(request, 'failed_getting_response');
-      refuse(client, 502, errorMessages.unknown(triedCount));
+      metrics.recordDropped(request, 'failed_getting_response');
+      sendError(client, 502, errorMessages.unknownOutcome(triedCount));
       return;
     }
   }
-  metrics.dropped(request, 'failed_getting_response');
-  refuse(client, 502, errorMessages.noAnswer(triedCount));
+  metrics.recordDropped(request, 'failed_getting_response');
+  sendError(client, 502, errorMessages.noResponse(triedCount));
 }
 
 /** Logs an endpoint's failure and marks it unavailable for a while. */
@@ -110,27 +110,27 @@ export function markFailed(
 ): void {
   logger.warn(`failed to direct request to ${url}: ${reason}`);
   logger.info(`marked endpoint ${url} unavailable`);
-  metrics.dropped(request, 'failed_sending_request');
-  endpoints.failed(url, clock.now());
+  metrics.recordDropped(request, 'failed_sending_request');
+  endpoints.markFailed(url, clock.now());
   onFailure();
 }
 
 /** The error messages for clients. `triedCount` is the number of members that failed. */
 const errorMessages = {
-  nobody: 'proxy: zero endpoints currently available',
-  noAnswer: (triedCount: number): string =>
+  noEndpoints: 'proxy: zero endpoints currently available',
+  noResponse: (triedCount: number): string =>
     `proxy: unable to get response from ${triedCount} endpoint(s)`,
-  unknown: (triedCount: number): string =>
-    `${errorMessages.noAnswer(triedCount)}: the outcome of this write is unknown, so it was not retried`,
+  unknownOutcome: (triedCount: number): string =>
+    `${errorMessages.noResponse(triedCount)}: the outcome of this write is unknown, so it was not retried`,
 };
 
 type Exchange = {
   readonly options: ForwardOptions;
   readonly url: string;
-  readonly request: WholeRequest;
+  readonly request: BufferedRequest;
   readonly client: Client;
   /** The serialized request to send to the member. */
-  readonly text: string;
+  readonly wireRequest: string;
   readonly startedAt: number;
 };
 
@@ -146,7 +146,7 @@ type Attempt =
     };
 
 function tryEndpoint(exchange: Exchange, connection: MemberConnection): Promise<Attempt> {
-  const { options, url, request, client, text: wireRequest, startedAt } = exchange;
+  const { options, url, request, client, wireRequest, startedAt } = exchange;
   const { metrics, clock, onMissingPath } = options;
   return new Promise((resolve) => {
     const timeoutMs = responseTimeoutMs(request);
@@ -154,37 +154,38 @@ function tryEndpoint(exchange: Exchange, connection: MemberConnection): Promise<
       timeoutMs === undefined
         ? undefined
         : clock.setTimer(timeoutMs, () =>
-            connection.leave(listener, `no response within ${timeoutMs} ms`),
+            connection.cancel(listener, `no response within ${timeoutMs} ms`),
           );
     // Abandon the request if the client disconnects.
-    client.onGone = () => connection.leave(listener, 'the client closed the request prematurely');
+    client.onDisconnect = () =>
+      connection.cancel(listener, 'the client closed the request prematurely');
     const resume = (): void => connection.resume();
     let hasResponseStarted = false;
-    const onChunk = (chunk: Piece): void => {
-      const { head, isOver: isLast } = chunk;
-      if (isLast) client.onGone = undefined;
+    const onChunk = (chunk: ResponseChunk): void => {
+      const { head, isLast } = chunk;
+      if (isLast) client.onDisconnect = undefined;
       if (head !== undefined) {
         hasResponseStarted = true;
         timer?.cancel();
-        metrics.handled(request, head.status, clock.now() - startedAt);
-        if (mayLackPath(head)) onMissingPath(url);
+        metrics.recordHandled(request, head.status, clock.now() - startedAt);
+        if (mayBeUnknownPath(head)) onMissingPath(url);
       }
-      if (!client.pass(chunk, resume) && !isLast) connection.pause();
+      if (!client.write(chunk, resume) && !isLast) connection.pause();
       // Resolve as soon as a watch has started, so that shutdown does not wait for it to end.
       if (isLast || (hasResponseStarted && timeoutMs === undefined)) resolve({ kind: 'answered' });
     };
     const onAbort = (reason: string, isStale: boolean): void => {
       timer?.cancel();
-      client.onGone = undefined;
+      client.onDisconnect = undefined;
       if (!hasResponseStarted) {
         resolve({ kind: 'failed', sent: connection.hasSent, stale: isStale, reason });
         return;
       }
-      client.breakOff();
+      client.abort();
       resolve({ kind: 'answered' });
     };
-    const listener: Asker = { onPiece: onChunk, onGone: onAbort };
-    connection.ask(listener, request.method, wireRequest);
+    const listener: ResponseListener = { onChunk, onAbort };
+    connection.send(listener, request.method, wireRequest);
   });
 }
 
@@ -192,7 +193,7 @@ function tryEndpoint(exchange: Exchange, connection: MemberConnection): Promise<
  * Whether a member can answer immediately from its local store. Requests with a password are
  * excluded, because checking one takes about 100 ms.
  */
-function isPipelinableRead({ method, url, headers }: WholeRequest): boolean {
+function isPipelinableRead({ method, url, headers }: BufferedRequest): boolean {
   const isKeyRead = method === 'GET' && url.startsWith('/v2/keys') && !url.includes('?');
   return isKeyRead && headers.authorization === undefined;
 }
@@ -211,7 +212,7 @@ function responseTimeoutMs({ method, url = '' }: RequestLine): number | undefine
 
 /** Serializes the request for a member, as a string with one character per byte. */
 function serializeRequest(
-  { method, url, headers, body }: WholeRequest,
+  { method, url, headers, body }: BufferedRequest,
   address: string,
   viaToken: string,
 ) {
@@ -237,9 +238,9 @@ const headerLinesCache = new WeakMap<IncomingHttpHeaders, string>();
 function serializeHeaders(headers: IncomingHttpHeaders, body: Buffer): string {
   const { connection, 'content-length': length } = headers;
   let lines = 'connection: keep-alive\r\n';
-  const connectionOptions = namesIn(connection);
+  const connectionOptions = parseConnectionHeader(connection);
   for (const [name, value] of Object.entries(headers)) {
-    if (hopByHop.has(name) || rewrittenHeaders.has(name) || connectionOptions.includes(name))
+    if (hopByHopHeaders.has(name) || rewrittenHeaders.has(name) || connectionOptions.includes(name))
       continue;
     lines += `${name}: ${String(value)}\r\n`;
   }
@@ -247,9 +248,9 @@ function serializeHeaders(headers: IncomingHttpHeaders, body: Buffer): string {
   return lines;
 }
 
-export function refuse(client: Client, status: number, message: string): void {
+export function sendError(client: Client, status: number, message: string): void {
   const body = Buffer.from(JSON.stringify({ message }));
   const length = String(body.length);
   const lines = `Content-Type: application/json\r\nContent-Length: ${length}\r\n`;
-  client.pass({ head: { status, lines, length }, body, isOver: true }, () => undefined);
+  client.write({ head: { status, lines, length }, body, isLast: true }, () => undefined);
 }

@@ -5,24 +5,24 @@
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
 import { connect as tlsConnect } from 'node:tls';
-import { errorMessage, serverIdentity, unbracketed } from '@corral/kit';
-import type { Clock, Dialling, Timer } from '@corral/kit';
-import { AnswerReader } from './answer-reader.js';
-import type { Piece } from './answer-reader.js';
+import { errorMessage, serverIdentityOptions, unbracketHost } from '@corral/kit';
+import type { Clock, DialOptions, Timer } from '@corral/kit';
+import { ResponseParser } from './answer-reader.js';
+import type { ResponseChunk } from './answer-reader.js';
 
 /** Receives the response to one request. */
-export interface Asker {
-  onPiece(chunk: Piece): void;
+export interface ResponseListener {
+  onChunk(chunk: ResponseChunk): void;
   /**
    * The response will not arrive, or not completely. `isStale` means that the failure does not
    * indicate that the member is down.
    */
-  onGone(reason: string, isStale: boolean): void;
+  onAbort(reason: string, isStale: boolean): void;
 }
 
-export type MemberConnectionsOptions = {
+export type ConnectionPoolOptions = {
   readonly clock: Clock;
-  readonly dialling: Dialling;
+  readonly dialling: DialOptions;
   /** The timeout for establishing a connection, or 0 for none. */
   readonly dialTimeoutMs: number;
   /** The longest stall while writing a request, or 0 for no limit. */
@@ -43,18 +43,18 @@ const pipelineStallMs = 100;
  */
 const socketOptions = { noDelay: true, keepAlive: true, keepAliveInitialDelay: 1_000 };
 
-export class MemberConnections {
-  readonly options: MemberConnectionsOptions;
+export class ConnectionPool {
+  readonly options: ConnectionPoolOptions;
   readonly #idle = new Map<string, MemberConnection[]>();
   #pipelined: MemberConnection | undefined;
   #isClosed = false;
 
-  constructor(options: MemberConnectionsOptions) {
+  constructor(options: ConnectionPoolOptions) {
     this.options = options;
   }
 
   /** Returns an unused connection: an idle one if `canReuse` is set and there is one, otherwise a new one. */
-  take(url: string, canReuse: boolean): MemberConnection {
+  acquire(url: string, canReuse: boolean): MemberConnection {
     const idle = canReuse ? this.#idle.get(url) : undefined;
     for (let connection = idle?.pop(); connection !== undefined; connection = idle?.pop()) {
       // A connection may already be dead before its 'close' event fires.
@@ -64,26 +64,26 @@ export class MemberConnections {
   }
 
   /** The connection whose current batch can take another pipelined read, if there is one. */
-  get shared(): MemberConnection | undefined {
-    return this.#pipelined?.isGathering === true ? this.#pipelined : undefined;
+  get pipelined(): MemberConnection | undefined {
+    return this.#pipelined?.isBatching === true ? this.#pipelined : undefined;
   }
 
   /** Returns a connection for a read that may be pipelined. */
-  share(url: string): MemberConnection {
-    if (this.shared?.url === url) return this.shared;
-    this.#pipelined = this.take(url, true);
-    this.#pipelined.gather();
+  acquirePipelined(url: string): MemberConnection {
+    if (this.pipelined?.url === url) return this.pipelined;
+    this.#pipelined = this.acquire(url, true);
+    this.#pipelined.startBatch();
     return this.#pipelined;
   }
 
-  keep(connection: MemberConnection): void {
+  release(connection: MemberConnection): void {
     const idle = this.#idle.get(connection.url) ?? [];
     this.#idle.set(connection.url, idle);
-    if (this.#isClosed || idle.length >= idleConnectionsMax) connection.end('not needed');
+    if (this.#isClosed || idle.length >= idleConnectionsMax) connection.close('not needed');
     else idle.push(connection);
   }
 
-  forget(connection: MemberConnection): void {
+  remove(connection: MemberConnection): void {
     const idle = this.#idle.get(connection.url) ?? [];
     const index = idle.indexOf(connection);
     if (index >= 0) idle.splice(index, 1);
@@ -92,17 +92,18 @@ export class MemberConnections {
   close(): void {
     this.#isClosed = true;
     for (const idle of this.#idle.values()) {
-      for (const connection of [...idle]) connection.end('this proxy is shutting down');
+      for (const connection of [...idle]) connection.close('this proxy is shutting down');
     }
   }
 }
 
 export class MemberConnection {
   readonly url: string;
-  readonly #pool: MemberConnections;
+  readonly #pool: ConnectionPool;
   readonly #socket: Socket;
   /** The requests in flight, in response order. `listener` is undefined if the request was canceled. */
-  readonly #pending: { asker: Asker | undefined; readonly answer: AnswerReader }[] = [];
+  readonly #pending: { listener: ResponseListener | undefined; readonly parser: ResponseParser }[] =
+    [];
   #stallTimer: Timer | undefined;
   #isConnected = false;
   #hasResponded = false;
@@ -110,7 +111,7 @@ export class MemberConnection {
   #closeReason: string | undefined;
   #error: string | undefined;
 
-  constructor(url: string, pool: MemberConnections) {
+  constructor(url: string, pool: ConnectionPool) {
     this.url = url;
     this.#pool = pool;
     const { clock, dialling: dialOptions, dialTimeoutMs } = pool.options;
@@ -119,7 +120,7 @@ export class MemberConnection {
     const dialTimer =
       dialTimeoutMs === 0
         ? undefined
-        : clock.setTimer(dialTimeoutMs, () => this.end('dial timed out'));
+        : clock.setTimer(dialTimeoutMs, () => this.close('dial timed out'));
     socket.once(url.startsWith('https:') ? 'secureConnect' : 'connect', () => {
       this.#isConnected = true;
       dialTimer?.cancel();
@@ -130,7 +131,7 @@ export class MemberConnection {
       this.#error = error.message;
     });
     socket.on('timeout', () => {
-      this.end(socket.writableLength > 0 ? 'write timed out' : 'read timed out');
+      this.close(socket.writableLength > 0 ? 'write timed out' : 'read timed out');
     });
     socket.on('close', (hadError) => {
       dialTimer?.cancel();
@@ -148,14 +149,14 @@ export class MemberConnection {
   }
 
   /** Whether the current batch can take another request. */
-  get isGathering(): boolean {
+  get isBatching(): boolean {
     return (
       this.isAlive && this.#socket.writableCorked > 0 && this.#pending.length < pipelineDepthMax
     );
   }
 
   /** Buffers the requests of this event-loop iteration, and sends them together at its end. */
-  gather(): void {
+  startBatch(): void {
     this.#socket.cork();
     setImmediate(() => {
       this.#socket.uncork();
@@ -164,19 +165,19 @@ export class MemberConnection {
   }
 
   /** Sends `request`, which is a string with one character per byte. */
-  ask(listener: Asker, method: string, request: string): void {
-    this.#pending.push({ asker: listener, answer: new AnswerReader(method) });
+  send(listener: ResponseListener, method: string, request: string): void {
+    this.#pending.push({ listener, parser: new ResponseParser(method) });
     this.#socket.write(request, 'latin1');
     if (this.#socket.writableCorked === 0) this.#updateTimeout();
   }
 
   /** Cancels the request of `listener`. Closes the connection if no other request is waiting on it. */
-  leave(listener: Asker, reason: string, isStale = false): void {
-    const pending = this.#pending.find((entry) => entry.asker === listener);
+  cancel(listener: ResponseListener, reason: string, isStale = false): void {
+    const pending = this.#pending.find((entry) => entry.listener === listener);
     if (pending === undefined) return;
-    pending.asker = undefined;
-    if (this.#pending.every((entry) => entry.asker === undefined)) this.end(reason);
-    listener.onGone(reason, isStale);
+    pending.listener = undefined;
+    if (this.#pending.every((entry) => entry.listener === undefined)) this.close(reason);
+    listener.onAbort(reason, isStale);
   }
 
   /**
@@ -204,7 +205,7 @@ export class MemberConnection {
     this.#socket.resume();
   }
 
-  end(reason: string): void {
+  close(reason: string): void {
     this.#closeReason ??= reason;
     this.#socket.destroy();
   }
@@ -214,31 +215,31 @@ export class MemberConnection {
     for (let rest = bytes; rest.length > 0 && !this.#socket.destroyed;) {
       const pending = this.#pending[0];
       if (pending === undefined) {
-        this.end('the member sent unsolicited data');
+        this.close('the member sent unsolicited data');
         return;
       }
-      let chunk: Piece;
+      let chunk: ResponseChunk;
       try {
-        chunk = pending.answer.read(rest);
+        chunk = pending.parser.read(rest);
       } catch (error) {
-        this.end(errorMessage(error));
+        this.close(errorMessage(error));
         return;
       }
-      ({ rest } = pending.answer);
-      ({ isOver: isLast } = chunk);
-      if (isLast) this.#onResponseComplete(pending.answer);
-      pending.asker?.onPiece(chunk);
+      ({ rest } = pending.parser);
+      ({ isLast } = chunk);
+      if (isLast) this.#onResponseComplete(pending.parser);
+      pending.listener?.onChunk(chunk);
     }
     if (isLast || this.#pending.length < 2) return;
     this.#stallTimer ??= this.#pool.options.clock.setTimer(pipelineStallMs, () => {
-      for (const { asker: listener } of this.#pending.slice(1)) {
+      for (const { listener } of this.#pending.slice(1)) {
         if (listener !== undefined)
-          this.leave(listener, 'an earlier response on the connection is slow', true);
+          this.cancel(listener, 'an earlier response on the connection is slow', true);
       }
     });
   };
 
-  #onResponseComplete({ keeps: isKeepAlive, rest }: AnswerReader): void {
+  #onResponseComplete({ isKeepAlive, rest }: ResponseParser): void {
     this.#pending.shift();
     this.#hasResponded = true;
     this.#stallTimer?.cancel();
@@ -249,36 +250,36 @@ export class MemberConnection {
     if (!isKeepAlive || (isIdle && !isClean)) this.#socket.destroy();
     else if (isIdle) {
       if (this.#pool.options.readTimeoutMs > 0) this.#socket.setTimeout(0);
-      this.#pool.keep(this);
+      this.#pool.release(this);
     }
   }
 
   #onClose(hadError: boolean): void {
-    this.#pool.forget(this);
+    this.#pool.remove(this);
     this.#stallTimer?.cancel();
     const isCleanClose = !hadError && this.#closeReason === undefined;
-    if (isCleanClose && this.#pending[0]?.answer.isEndless === true) {
+    if (isCleanClose && this.#pending[0]?.parser.endsAtClose === true) {
       this.#hasResponded = true;
       this.#pending
         .shift()
-        ?.asker?.onPiece({ head: undefined, body: Buffer.alloc(0), isOver: true });
+        ?.listener?.onChunk({ head: undefined, body: Buffer.alloc(0), isLast: true });
     }
     const reason =
       this.#closeReason ?? this.#error ?? 'the connection was closed without a response';
     const isStale = this.#hasResponded && this.#closeReason === undefined;
-    for (const { asker: listener } of this.#pending.splice(0)) listener?.onGone(reason, isStale);
+    for (const { listener } of this.#pending.splice(0)) listener?.onAbort(reason, isStale);
   }
 }
 
 /** Connects to a member. `protocols` are the ALPN names to offer over TLS. */
 export function dial(
   url: string,
-  dialOptions: Dialling,
+  dialOptions: DialOptions,
   protocols: readonly string[] = [],
 ): Socket {
   const { protocol, hostname, port } = new URL(url);
   const { dialMap, secureContext } = dialOptions;
-  const name = unbracketed(hostname);
+  const name = unbracketHost(hostname);
   const isSecure = protocol === 'https:';
   const host = dialMap(name);
   const target = {
@@ -290,7 +291,7 @@ export function dial(
   return tlsConnect({
     ...target,
     ...(secureContext === undefined ? {} : { secureContext: secureContext() }),
-    ...serverIdentity(name),
+    ...serverIdentityOptions(name),
     ALPNProtocols: [...protocols],
   });
 }

@@ -2,8 +2,12 @@
 // only after it starts, and its exit closes all its connections. A "serving" result therefore stays
 // valid for as long as the probe's connection stays open.
 import { memberProbePath, parseMemberProbe } from '@corral/kit';
-import { MemberConnections } from './member-connections.js';
-import type { Asker, MemberConnection, MemberConnectionsOptions } from './member-connections.js';
+import { ConnectionPool } from './member-connections.js';
+import type {
+  ResponseListener,
+  MemberConnection,
+  ConnectionPoolOptions,
+} from './member-connections.js';
 
 const probeTimeoutMs = 1_000;
 /** The interval between probes of a member that is not serving. */
@@ -12,22 +16,22 @@ const probeIntervalMs = 500;
 type ProbeResult =
   | { readonly kind: 'serves'; readonly connection: MemberConnection }
   /** Includes a member that does not respond, because a real etcd also holds the probe request. */
-  | { readonly kind: 'holds'; readonly at: number }
+  | { readonly kind: 'holds'; readonly probedAt: number }
   /** The member is not marked here. The forwarded request fails too, and marks the endpoint. */
   | { readonly kind: 'unreachable' };
 
-export class Probes {
+export class MemberProber {
   /** A separate pool, because the connections of forwarded requests close when their clients disconnect. */
-  readonly #connections: MemberConnections;
+  readonly #connections: ConnectionPool;
   readonly #results = new Map<string, ProbeResult>();
   readonly #pending = new Map<string, Promise<void>>();
 
-  constructor(options: MemberConnectionsOptions) {
-    this.#connections = new MemberConnections(options);
+  constructor(options: ConnectionPoolOptions) {
+    this.#connections = new ConnectionPool(options);
   }
 
   /** Nearly always true, in which case a request can skip `sortServingFirst`. */
-  allServe(urls: readonly string[]): boolean {
+  areAllServing(urls: readonly string[]): boolean {
     return urls.every((url) => this.#isServing(url));
   }
 
@@ -35,13 +39,13 @@ export class Probes {
    * Moves the members that are holding requests to the end of `urls`, and probes them again in the
    * background. Waits for probes of members whose state is unknown.
    */
-  async servingFirst(urls: readonly string[]): Promise<readonly string[]> {
+  async sortServingFirst(urls: readonly string[]): Promise<readonly string[]> {
     const now = this.#connections.options.clock.now();
     const probes: Promise<void>[] = [];
     for (const url of urls) {
       const result = this.#results.get(url);
       if (result?.kind === 'holds') {
-        if (now - result.at >= probeIntervalMs) void this.#probe(url);
+        if (now - result.probedAt >= probeIntervalMs) void this.#probe(url);
       } else if (!this.#isServing(url)) probes.push(this.#probe(url));
     }
     await Promise.all(probes);
@@ -72,28 +76,30 @@ export class Probes {
 
   #sendProbe(url: string): Promise<ProbeResult> {
     const { clock } = this.#connections.options;
-    const connection = this.#connections.take(url, true);
+    const connection = this.#connections.acquire(url, true);
     return new Promise((resolve) => {
       const timeout = clock.setTimer(probeTimeoutMs, () => {
-        resolve({ kind: 'holds', at: clock.now() });
-        connection.end('the probe timed out');
+        resolve({ kind: 'holds', probedAt: clock.now() });
+        connection.close('the probe timed out');
       });
       let text = '';
-      const listener: Asker = {
-        onPiece({ body, isOver: isLast }) {
+      const listener: ResponseListener = {
+        onChunk({ body, isLast }) {
           text += body.toString();
           if (!isLast) return;
           timeout.cancel();
           const isHolding = parseMemberProbe(text)?.serves === false;
-          resolve(isHolding ? { kind: 'holds', at: clock.now() } : { kind: 'serves', connection });
+          resolve(
+            isHolding ? { kind: 'holds', probedAt: clock.now() } : { kind: 'serves', connection },
+          );
         },
-        onGone() {
+        onAbort() {
           timeout.cancel();
           resolve({ kind: 'unreachable' });
         },
       };
       const head = `GET ${memberProbePath} HTTP/1.1\r\nhost: ${new URL(url).host}\r\n\r\n`;
-      connection.ask(listener, 'GET', head);
+      connection.send(listener, 'GET', head);
     });
   }
 }

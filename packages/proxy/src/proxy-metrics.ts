@@ -1,5 +1,11 @@
 // The proxy's request metrics, under etcd's names (etcd 2.3 documentation, metrics.md, proxy).
-import { Counter, Durations, doublingBounds, processFigures, renderFamily } from '@corral/kit';
+import {
+  Counter,
+  DurationHistogram,
+  exponentialBuckets,
+  collectProcessMetrics,
+  renderFamily,
+} from '@corral/kit';
 
 export type DropReason = 'zero_endpoints' | 'failed_sending_request' | 'failed_getting_response';
 
@@ -13,28 +19,28 @@ export class ProxyMetrics {
   readonly #received = new Counter('etcd_proxy_requests_total');
   readonly #handled = new Counter('etcd_proxy_handled_total');
   readonly #dropped = new Counter('etcd_proxy_dropped_total');
-  readonly #durations = new Durations(
-    doublingBounds(0.0005, 13),
+  readonly #durations = new DurationHistogram(
+    exponentialBuckets(0.0005, 13),
     'etcd_proxy_handling_duration_seconds',
   );
 
-  received({ method = '' }: RequestLine): void {
+  recordReceived({ method = '' }: RequestLine): void {
     this.#received.add(`method="${method}"`);
   }
 
   /** Records a member's response. `durationMs` is the time until its head arrived. */
-  handled({ method = '' }: RequestLine, status: number, durationMs: number): void {
+  recordHandled({ method = '' }: RequestLine, status: number, durationMs: number): void {
     this.#handled.add(`method="${method}",code="${status}"`);
     this.#durations.add(durationMs, `method="${method}"`);
   }
 
   /** Records that one endpoint, or all of them, failed. */
-  dropped({ method = '' }: RequestLine, reason: DropReason): void {
+  recordDropped({ method = '' }: RequestLine, reason: DropReason): void {
     this.#dropped.add(`method="${method}",proxying_error="${reason}"`);
   }
 
   async render(): Promise<string> {
-    const processLines = [...(await processFigures())].flatMap(([name, value]) => {
+    const processLines = [...(await collectProcessMetrics())].flatMap(([name, value]) => {
       return renderFamily(name, name.endsWith('_total') ? 'counter' : 'gauge', [['', value]]);
     });
     const metrics = [this.#received, this.#handled, this.#dropped, this.#durations];

@@ -6,30 +6,30 @@ import type { AddressInfo, Socket } from 'node:net';
 import type { TlsOptions } from 'node:tls';
 import { networkInterfaces } from 'node:os';
 import {
-  Connections,
-  Protocols,
-  asksForWebSocket,
-  bracketed,
+  ConnectionTracker,
+  ProtocolDetector,
+  isWebSocketRequest,
+  bracketHost,
   errorMessage,
-  giveToNode,
-  inFrontOfNode,
+  passToNodeServer,
+  interceptConnections,
   listenBacklog,
   systemErrorCode,
-  takeConnection,
-  unbracketed,
+  hijackConnection,
+  unbracketHost,
 } from '@corral/kit';
-import type { Clock, Dialling, Logger, Prng, TlsFiles } from '@corral/kit';
+import type { Clock, DialOptions, Logger, Prng, TlsFiles } from '@corral/kit';
 import { readBody } from '@corral/server-kit';
-import { NodeClient, PlainClient } from './client.js';
-import type { Client, PlainService } from './client.js';
-import { Directory, ProxyError } from './directory.js';
+import { NodeClient, FastPathClient } from './client.js';
+import type { Client, FastPathService } from './client.js';
+import { MemberDirectory, ProxyError } from './directory.js';
 import { Endpoints } from './endpoints.js';
-import { forward, refuse } from './forward.js';
+import { forward, sendError } from './forward.js';
 import type { ForwardOptions } from './forward.js';
-import { MemberConnections } from './member-connections.js';
-import { Probes } from './probes.js';
+import { ConnectionPool } from './member-connections.js';
+import { MemberProber } from './probes.js';
 import { ProxyMetrics } from './proxy-metrics.js';
-import { headOf, joinToMember } from './tunnel.js';
+import { serializeRequestHead, tunnelToMember } from './tunnel.js';
 
 export type ProxyOptions = {
   readonly mode: 'readwrite' | 'readonly';
@@ -47,7 +47,7 @@ export type ProxyOptions = {
   /** The maximum number of connected clients. Each may also need a connection to a member. */
   readonly clientsMax: number;
   /** The address mapping and certificates for all connections to members. */
-  readonly dialling: Dialling;
+  readonly dialling: DialOptions;
   /** The certificates for https listen URLs. */
   readonly tls?: TlsFiles | undefined;
 };
@@ -72,14 +72,14 @@ export async function startProxy(options: ProxyOptions): Promise<RunningProxy> {
   const servers: Server[] = [];
   const endpoints = new Endpoints(options.failureWaitMs);
   const isSelf = (url: string): boolean => servers.some((server) => pointsToServer(url, server));
-  const directory = new Directory({ ...options, endpoints, isOwn: isSelf });
-  const clients = new Connections({ most: options.clientsMax, mostPerAddress: 0 });
-  const members = new MemberConnections(options);
-  const probes = new Probes(options);
+  const directory = new MemberDirectory({ ...options, endpoints, isSelf });
+  const clients = new ConnectionTracker({ most: options.clientsMax, mostPerAddress: 0 });
+  const members = new ConnectionPool(options);
+  const probes = new MemberProber(options);
   const handler = new RequestHandler(options, { directory, endpoints, clients, members, probes });
   try {
     for (const url of options.listenClientUrls) {
-      const server = await listen(url, handler.answer, options);
+      const server = await listen(url, handler.handle, options);
       servers.push(server);
       attachConnectionHandlers(server, clients, handler);
     }
@@ -94,7 +94,7 @@ export async function startProxy(options: ProxyOptions): Promise<RunningProxy> {
     endpoints: () => endpoints.list(clock.now()),
     async close() {
       directory.close();
-      handler.plain.isClosing = true;
+      handler.fastPath.isClosing = true;
       const closed = servers.map(
         (server) => new Promise<void>((resolve) => server.close(() => resolve())),
       );
@@ -110,27 +110,27 @@ export async function startProxy(options: ProxyOptions): Promise<RunningProxy> {
 /** Counts each connection, and parses its requests before Node's HTTP server sees them. */
 function attachConnectionHandlers(
   server: Server,
-  clients: Connections,
-  { plain: fastPath, protocols }: RequestHandler,
+  clients: ConnectionTracker,
+  { fastPath, protocols }: RequestHandler,
 ): void {
   const isTls = isSecure(server);
   if (isTls) server.on('connection', (socket: Socket) => clients.add(socket));
-  inFrontOfNode(server, (socket, toNodeServer) => {
+  interceptConnections(server, (socket, toNodeServer) => {
     if (isTls) clients.secured(socket);
     else clients.add(socket);
     if (socket.destroyed) return;
     protocols.choose(socket, toNodeServer, (firstBytes) => {
-      new PlainClient(fastPath, socket, toNodeServer, firstBytes);
+      new FastPathClient(fastPath, socket, toNodeServer, firstBytes);
     });
   });
 }
 
 type Dependencies = {
-  readonly directory: Directory;
+  readonly directory: MemberDirectory;
   readonly endpoints: Endpoints;
-  readonly clients: Connections;
-  readonly members: MemberConnections;
-  readonly probes: Probes;
+  readonly clients: ConnectionTracker;
+  readonly members: ConnectionPool;
+  readonly probes: MemberProber;
 };
 
 /** Handles the requests of all listeners. */
@@ -139,8 +139,8 @@ class RequestHandler {
   readonly #dependencies: Dependencies;
   readonly #metrics = new ProxyMetrics();
   readonly #forwardOptions: ForwardOptions;
-  readonly plain: PlainService;
-  readonly protocols: Protocols;
+  readonly fastPath: FastPathService;
+  readonly protocols: ProtocolDetector;
   #inFlightCount = 0;
 
   constructor(options: ProxyOptions, dependencies: Dependencies) {
@@ -151,41 +151,41 @@ class RequestHandler {
       ...options,
       ...dependencies,
       metrics: this.#metrics,
-      mark: `corral-proxy-${randomHexId(options.prng)}`,
+      viaToken: `corral-proxy-${randomHexId(options.prng)}`,
       onFailure: () => directory.refreshSoon(),
-      onMissingPath: (url) => void directory.examine(url),
+      onMissingPath: (url) => void directory.diagnoseMissingV2(url),
     };
-    this.plain = {
+    this.fastPath = {
       clients: dependencies.clients,
       isReadonly: options.mode === 'readonly',
       isClosing: false,
-      answer: (request, client) => {
-        this.#metrics.received(request);
+      handleRequest: (request, client) => {
+        this.#metrics.recordReceived(request);
         void this.#serve(client, () => forward(this.#forwardOptions, request, client));
       },
     };
-    this.protocols = new Protocols(0, (socket) => dependencies.clients.keep(socket));
+    this.protocols = new ProtocolDetector(0, (socket) => dependencies.clients.keep(socket));
     this.protocols.serve((socket, firstBytes, toNodeServer) => {
       // A read-only proxy cannot tunnel HTTP/2, because it cannot tell reads from writes in a tunnel.
-      if (options.mode === 'readonly') giveToNode(socket, firstBytes, toNodeServer);
-      else void joinToMember(this.#forwardOptions, socket, firstBytes);
+      if (options.mode === 'readonly') passToNodeServer(socket, firstBytes, toNodeServer);
+      else void tunnelToMember(this.#forwardOptions, socket, firstBytes);
     });
   }
 
-  readonly answer = (request: IncomingMessage, response: ServerResponse): void => {
+  readonly handle = (request: IncomingMessage, response: ServerResponse): void => {
     this.#dependencies.clients.asked(request, response);
-    if (asksForWebSocket(request) && gatewayPathPattern.test(request.url ?? '')) {
+    if (isWebSocketRequest(request) && gatewayPathPattern.test(request.url ?? '')) {
       this.#tunnelWebSocket(request, response);
       return;
     }
-    this.#metrics.received(request);
+    this.#metrics.recordReceived(request);
     if (this.#handleLocally(request, response)) return;
     const client = new NodeClient(response);
     void this.#serve(client, async () => {
       const body = await readBody(request, bodyBytesMax).catch(() => 'broken' as const);
       if (body === 'broken') return;
       if (body === undefined) {
-        refuse(client, 413, `proxy: the body is larger than ${bodyBytesMax} bytes`);
+        sendError(client, 413, `proxy: the body is larger than ${bodyBytesMax} bytes`);
         return;
       }
       const { method = '', url = '', headers } = request;
@@ -201,8 +201,8 @@ class RequestHandler {
       response.end();
       return;
     }
-    const socket = takeConnection(request, response);
-    void joinToMember(this.#forwardOptions, socket, headOf(request), request);
+    const socket = hijackConnection(request, response);
+    void tunnelToMember(this.#forwardOptions, socket, serializeRequestHead(request), request);
   }
 
   async #serve(client: Client, respond: () => Promise<void>): Promise<void> {
@@ -211,7 +211,7 @@ class RequestHandler {
       await respond();
     } catch (error) {
       this.#options.logger.error('a request failed in the proxy', { error: errorMessage(error) });
-      client.breakOff();
+      client.abort();
     } finally {
       this.#inFlightCount -= 1;
     }
@@ -280,7 +280,7 @@ function listen(
         new ProxyError('E_PROXY_LISTEN', `listen tcp ${hostPort}: ${reason}`, { cause: error }),
       );
     });
-    const address = { host: unbracketed(hostname), port: Number(port) };
+    const address = { host: unbracketHost(hostname), port: Number(port) };
     server.listen({ ...address, backlog: listenBacklog }, () => {
       server.removeAllListeners('error');
       resolve(server);
@@ -311,7 +311,7 @@ function isSecure(server: Server): boolean {
 
 function serverUrl(server: Server): string {
   const { address, port } = server.address() as AddressInfo;
-  return `${isSecure(server) ? 'https' : 'http'}://${bracketed(address)}:${port}`;
+  return `${isSecure(server) ? 'https' : 'http'}://${bracketHost(address)}:${port}`;
 }
 
 /** Whether `url` points to this listener. Forwarding to such a URL would make the proxy call itself. */
@@ -320,7 +320,7 @@ function pointsToServer(url: string, server: Server): boolean {
   const target = new URL(url);
   const defaultPort = target.protocol === 'https:' ? 443 : 80;
   if (Number(target.port === '' ? defaultPort : target.port) !== port) return false;
-  const host = unbracketed(target.hostname);
+  const host = unbracketHost(target.hostname);
   if (host === address) return true;
   const isWildcard = address === '0.0.0.0' || address === '::';
   if (host === 'localhost') return isWildcard || address === '127.0.0.1' || address === '::1';

@@ -1,14 +1,19 @@
 // Starts a proxy from its configuration.
 import { existsSync } from 'node:fs';
-import { descriptorsMax, ownDescriptors } from '@corral/kit';
-import { discoveryOptions, initialClusterOf, openClientTls, openPeerTls } from '@corral/server-kit';
+import { descriptorsMax, reservedDescriptors } from '@corral/kit';
+import {
+  discoveryOptions,
+  lookUpInitialCluster,
+  openClientTls,
+  openPeerTls,
+} from '@corral/server-kit';
 import type { BootstrapConfig, ListenConfig, ServerContext } from '@corral/server-kit';
 import { peersFile } from './directory.js';
 import type { ProxySettings } from './flags.js';
 import { startProxy } from './proxy.js';
 import type { RunningProxy } from './proxy.js';
 
-export type RunOptions = ServerContext & {
+export type RunProxyOptions = ServerContext & {
   readonly config: BootstrapConfig & ListenConfig & ProxySettings;
 };
 
@@ -19,12 +24,14 @@ const clientsMin = 16;
  * the cluster is complete. Returns an empty list if the data directory has saved peers. Throws
  * `BootstrapError`.
  */
-export async function findPeers(options: RunOptions): Promise<readonly string[]> {
+export async function findPeers(options: RunProxyOptions): Promise<readonly string[]> {
   const { dataDir, discovery } = options.config;
   if (existsSync(peersFile(dataDir))) return [];
-  if (discovery === undefined) return [...(await initialClusterOf(options)).values()].flat();
-  const { readDiscovery } = await import('@corral/server-kit/discovery');
-  return [...(await readDiscovery(discoveryOptions(options, discovery))).values()].flat();
+  if (discovery === undefined) return [...(await lookUpInitialCluster(options)).values()].flat();
+  const { waitForDiscoveredCluster } = await import('@corral/server-kit/discovery');
+  return [
+    ...(await waitForDiscoveredCluster(discoveryOptions(options, discovery))).values(),
+  ].flat();
 }
 
 /**
@@ -33,7 +40,7 @@ export async function findPeers(options: RunOptions): Promise<readonly string[]>
  * ports.
  */
 export async function runProxy(
-  options: RunOptions,
+  options: RunProxyOptions,
   peerUrls: readonly string[],
 ): Promise<RunningProxy> {
   const { config, clock, prng, logger, dialMap } = options;
@@ -56,7 +63,7 @@ export async function runProxy(
       readTimeoutMs: config.proxyReadTimeoutMs,
       // With a low descriptor limit, serve fewer clients instead of failing. etcd's proxy also
       // starts in that case.
-      clientsMax: Math.max(clientsMin, Math.floor((descriptorsMax() - ownDescriptors) / 2)),
+      clientsMax: Math.max(clientsMin, Math.floor((descriptorsMax() - reservedDescriptors) / 2)),
       clock,
       prng,
       logger,

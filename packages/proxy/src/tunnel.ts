@@ -20,7 +20,7 @@ const keepAliveMs = 30_000;
 const http2RequestLine: RequestLine = { method: 'PRI' };
 
 /** Rebuilds the head of a WebSocket request as the client sent it. */
-export function headOf({ method, url, rawHeaders }: IncomingMessage): Buffer {
+export function serializeRequestHead({ method, url, rawHeaders }: IncomingMessage): Buffer {
   let text = `${method} ${url} HTTP/1.1\r\n`;
   for (let i = 0; i + 1 < rawHeaders.length; i += 2) {
     text += `${rawHeaders[i]}: ${rawHeaders[i + 1]}\r\n`;
@@ -29,19 +29,19 @@ export function headOf({ method, url, rawHeaders }: IncomingMessage): Buffer {
 }
 
 /** Pipes `client` to the first reachable member. Never rejects. `requestLine` is given for HTTP/1.1 requests. */
-export async function joinToMember(
+export async function tunnelToMember(
   options: ForwardOptions,
   client: Socket,
   firstBytes: Buffer,
   requestLine = http2RequestLine,
 ): Promise<void> {
   const { endpoints, clock, metrics, probes } = options;
-  metrics.received(requestLine);
+  metrics.recordReceived(requestLine);
   client.pause();
   client.on('error', () => undefined);
   client.setNoDelay(true);
   client.setKeepAlive(true, keepAliveMs);
-  for (const url of await probes.servingFirst(endpoints.available(clock.now()))) {
+  for (const url of await probes.sortServingFirst(endpoints.available(clock.now()))) {
     const member = await connectToMember(
       options,
       url,
@@ -64,7 +64,7 @@ export async function joinToMember(
     pipeSocket(member, client);
     return;
   }
-  metrics.dropped(requestLine, 'zero_endpoints');
+  metrics.recordDropped(requestLine, 'zero_endpoints');
   client.destroy();
 }
 

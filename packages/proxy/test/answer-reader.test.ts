@@ -1,7 +1,7 @@
 // Tests that the parser finds the end of a response, however its bytes are split.
 import { seededPrng } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
-import { AnswerReader } from '../src/answer-reader.js';
+import { ResponseParser } from '../src/answer-reader.js';
 
 const responses = {
   counted: ['HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nhello', 'hello'],
@@ -25,7 +25,7 @@ describe('ResponseParser', () => {
       const prng = seededPrng(7);
       const bytes = Buffer.from(text);
       for (let round = 0; round < 200; round += 1) {
-        const parser = new AnswerReader('GET');
+        const parser = new ResponseParser('GET');
         const bodyChunks: Buffer[] = [];
         let headCount = 0;
         for (let offset = 0; offset < bytes.length;) {
@@ -36,7 +36,7 @@ describe('ResponseParser', () => {
           const chunk = parser.read(bytes.subarray(offset, end));
           if (chunk.head !== undefined) headCount += 1;
           bodyChunks.push(chunk.body);
-          expect(chunk.isOver).toBe(end === bytes.length);
+          expect(chunk.isLast).toBe(end === bytes.length);
           offset = end;
         }
         expect([headCount, Buffer.concat(bodyChunks).toString()]).toEqual([1, body]);
@@ -45,38 +45,38 @@ describe('ResponseParser', () => {
   );
 
   it.each(Object.values(responses))('keeps the bytes that follow the response %j', (text) => {
-    const parser = new AnswerReader('GET');
+    const parser = new ResponseParser('GET');
 
     const chunk = parser.read(Buffer.from(`${text}HTTP/1.1`));
 
-    expect([chunk.isOver, parser.rest.toString()]).toEqual([true, 'HTTP/1.1']);
+    expect([chunk.isLast, parser.rest.toString()]).toEqual([true, 'HTTP/1.1']);
   });
 
   it('expects no body for HEAD, whatever the Content-Length', () => {
-    const parser = new AnswerReader('HEAD');
+    const parser = new ResponseParser('HEAD');
 
     const chunk = parser.read(Buffer.from('HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\n'));
 
-    expect([chunk.isOver, parser.keeps]).toEqual([true, true]);
+    expect([chunk.isLast, parser.isKeepAlive]).toEqual([true, true]);
   });
 
   it('reads a response without a length until the connection closes', () => {
-    const parser = new AnswerReader('GET');
+    const parser = new ResponseParser('GET');
 
-    expect(parser.read(Buffer.from('HTTP/1.0 200 OK\r\n\r\nsome')).isOver).toBe(false);
-    expect([parser.isEndless, parser.keeps]).toEqual([true, false]);
+    expect(parser.read(Buffer.from('HTTP/1.0 200 OK\r\n\r\nsome')).isLast).toBe(false);
+    expect([parser.endsAtClose, parser.isKeepAlive]).toEqual([true, false]);
   });
 
   it('removes hop-by-hop headers', () => {
     const head =
       'HTTP/1.1 200 OK\r\nConnection: close\r\nConnection: X-Hop\r\nX-Hop: 1\r\nX-Stays: 2\r\n';
-    const parser = new AnswerReader('GET');
+    const parser = new ResponseParser('GET');
     const chunk = parser.read(
       Buffer.from(`${head}Keep-Alive: timeout=5\r\nContent-Length: 0\r\n\r\n`),
     );
 
     expect(chunk.head?.lines).toBe('X-Stays: 2\r\nContent-Length: 0\r\n');
-    expect(parser.keeps).toBe(false);
+    expect(parser.isKeepAlive).toBe(false);
   });
 
   it.each([
@@ -98,7 +98,7 @@ describe('ResponseParser', () => {
     ['HTTP/1.1 200 OK\r\nX-A: 1\nX-B: 2\r\n\r\n', 'a header is malformed'],
     ['HTTP/1.1 200 OK\r\nnonsense\r\n\r\n', 'a header is malformed'],
   ])('rejects %j', (text, reason) => {
-    expect(() => new AnswerReader('GET').read(Buffer.from(text))).toThrow(
+    expect(() => new ResponseParser('GET').read(Buffer.from(text))).toThrow(
       expect.objectContaining({
         code: 'E_PROXY_ANSWER',
         message: expect.stringContaining(reason) as string,

@@ -6,18 +6,18 @@ import { request } from 'node:https';
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
 import { TlsFiles, seededPrng, silentLogger, systemClock } from '@corral/kit';
-import { makeAuthority, opensslFound } from '@corral/kit/testing';
+import { createTestAuthority, hasOpenssl } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { Client } from './support/client.js';
+import { RawClient } from './support/client.js';
 import {
-  ask,
-  collect,
-  member,
-  named,
-  proxyTo,
-  rawMember,
-  tempDir,
-  until,
+  sendRequest,
+  readAll,
+  startMember,
+  startNamedMember,
+  startProxyFor,
+  startRawMember,
+  makeTestDir,
+  waitUntil,
 } from './support/world.js';
 
 /** Normalizes a response for comparison, ignoring the order and case of headers and the Date header. */
@@ -35,25 +35,25 @@ describe('non-ASCII bytes in a path', () => {
   const encoded = '/v2/keys/%E6%97%A5';
 
   it("percent-encodes them on the fast path and in Node's server, also in later requests", async () => {
-    const upstream = await named('served');
-    const { url } = await proxyTo([upstream.url]);
-    const client = new Client(url);
+    const upstream = await startNamedMember('served');
+    const { url } = await startProxyFor([upstream.url]);
+    const client = new RawClient(url);
 
     for (const extraHeaders of ['', 'X: y\r\n', 'X: y\r\n']) {
       client.send('GET', raw, '', extraHeaders);
-      await client.heard('served');
+      await client.readUntil('served');
     }
 
-    expect(upstream.seen.map((recorded) => recorded.url)).toEqual([encoded, encoded, encoded]);
+    expect(upstream.requests.map((recorded) => recorded.url)).toEqual([encoded, encoded, encoded]);
   });
 
-  it.runIf(opensslFound)('percent-encodes them over TLS', async () => {
-    const { cert, key } = makeAuthority(tempDir()).issue('proxy');
+  it.runIf(hasOpenssl)('percent-encodes them over TLS', async () => {
+    const { cert, key } = createTestAuthority(makeTestDir()).issue('proxy');
     const names = { certFile: cert, keyFile: key, caFiles: [], clientCertAuth: false };
     const tls = new TlsFiles({ names, roots: () => [], clock: systemClock, logger: silentLogger });
     onTestFinished(() => tls.close());
-    const upstream = await named('served');
-    const { url } = await proxyTo([upstream.url], {
+    const upstream = await startNamedMember('served');
+    const { url } = await startProxyFor([upstream.url], {
       listenClientUrls: ['https://127.0.0.1:0'],
       tls,
     });
@@ -66,8 +66,8 @@ describe('non-ASCII bytes in a path', () => {
     const [response] = (await once(clientRequest, 'response')) as [IncomingMessage];
 
     expect(response.statusCode).toBe(200);
-    expect((await collect(response)).toString()).toBe('served');
-    expect(upstream.seen.map((recorded) => recorded.url)).toEqual([encoded]);
+    expect((await readAll(response)).toString()).toBe('served');
+    expect(upstream.requests.map((recorded) => recorded.url)).toEqual([encoded]);
   });
 });
 
@@ -78,19 +78,19 @@ describe('fast path', () => {
     ['POST', '/v2/keys/a', ''],
     ['DELETE', '/v2/keys/a?dir=true', ''],
   ])("forwards %s %s and its response exactly as Node's server does", async (...request) => {
-    const upstream = await member((response, { body }) => {
+    const upstream = await startMember((response, { body }) => {
       response.writeHead(201, responseHeaders).end(`{"got":${body.length}}\n`);
     });
-    const { url } = await proxyTo([upstream.url]);
-    const client = new Client(url);
+    const { url } = await startProxyFor([upstream.url]);
+    const client = new RawClient(url);
 
     client.send(...request);
-    const fastPathResponse = await client.heard('}\n');
+    const fastPathResponse = await client.readUntil('}\n');
     client.send(...request, 'Odd: 1\r\n');
-    const nodeResponse = await client.heard('}\n');
+    const nodeResponse = await client.readUntil('}\n');
 
     expect(normalizeResponse(fastPathResponse)).toEqual(normalizeResponse(nodeResponse));
-    const [first, second] = upstream.seen;
+    const [first, second] = upstream.requests;
     const { odd, ...headers } = second?.headers ?? {};
     expect([odd, first]).toMatchObject(['1', { headers, method: request[0], url: request[1] }]);
     expect(first?.body).toEqual(second?.body);
@@ -101,7 +101,7 @@ describe('fast path', () => {
     const mebibytes = 64;
     let written = 0;
     let drains = 0;
-    const upstream = await member((response) => {
+    const upstream = await startMember((response) => {
       const writeMore = (): void => {
         drains += 1;
         while (written < mebibytes) {
@@ -113,7 +113,7 @@ describe('fast path', () => {
       };
       writeMore();
     });
-    const { url } = await proxyTo([upstream.url]);
+    const { url } = await startProxyFor([upstream.url]);
     const socket = connect(Number(new URL(url).port), '127.0.0.1');
     onTestFinished(() => void socket.destroy());
     socket.write('GET /v2/keys/a HTTP/1.1\r\nHost: x\r\n\r\n');
@@ -139,33 +139,33 @@ describe('fast path', () => {
 
   it('answers pipelined requests in order', async () => {
     let calls = 0;
-    const upstream = await member((response) => {
+    const upstream = await startMember((response) => {
       calls += 1;
       const body = `answer ${calls};`;
       setImmediate(() => response.end(body));
     });
-    const { url } = await proxyTo([upstream.url]);
-    const client = new Client(url);
+    const { url } = await startProxyFor([upstream.url]);
+    const client = new RawClient(url);
 
     client.send('GET');
-    await until(() => upstream.seen.length === 1);
+    await waitUntil(() => upstream.requests.length === 1);
     client.send('GET', '/v2/keys/b');
     client.send('GET', '/v2/keys/c');
-    const text = await client.heard('answer 3;');
+    const text = await client.readUntil('answer 3;');
 
     expect(text.match(/answer \d/g)).toEqual(['answer 1', 'answer 2', 'answer 3']);
-    expect(upstream.seen.map((recorded) => recorded.url)).toEqual(
+    expect(upstream.requests.map((recorded) => recorded.url)).toEqual(
       ['a', 'b', 'c'].map((k) => `/v2/keys/${k}`),
     );
   });
 
   it('counts its requests in the metrics', async () => {
-    const { url } = await proxyTo([(await named('a')).url]);
-    const client = new Client(url);
+    const { url } = await startProxyFor([(await startNamedMember('a')).url]);
+    const client = new RawClient(url);
     client.send('PUT');
-    await client.heard('\r\n\r\na');
+    await client.readUntil('\r\n\r\na');
 
-    const { text } = await ask(url, '/metrics');
+    const { text } = await sendRequest(url, '/metrics');
 
     expect(text).toContain('etcd_proxy_requests_total{method="PUT"} 1\n');
     expect(text).toContain('etcd_proxy_handled_total{method="PUT",code="200"} 1\n');
@@ -180,41 +180,44 @@ describe('fast path failures', () => {
     const invalidResponse = 'HTTP/1.1 101 Switching Protocols\r\n\r\n';
     const sendInvalidResponse = (socket: Socket): void =>
       void socket.once('data', () => socket.write(invalidResponse));
-    const members = [await rawMember(sendInvalidResponse), await rawMember(sendInvalidResponse)];
-    const { url } = await proxyTo(members.map((fake) => fake.url));
-    const client = new Client(url);
+    const members = [
+      await startRawMember(sendInvalidResponse),
+      await startRawMember(sendInvalidResponse),
+    ];
+    const { url } = await startProxyFor(members.map((fake) => fake.url));
+    const client = new RawClient(url);
 
     client.send(method);
-    const response = await client.heard('"}');
+    const response = await client.readUntil('"}');
 
     expect(response).toContain(`HTTP/1.1 ${status} `);
     expect(response).toContain(message);
   });
 
   it('closes the client connection when the member aborts a response', async () => {
-    const upstream = await member((response) => {
+    const upstream = await startMember((response) => {
       response.writeHead(200, { 'Content-Length': '100' });
       response.write('half');
       setImmediate(() => response.socket?.destroy());
     });
-    const { url } = await proxyTo([upstream.url]);
-    const client = new Client(url);
+    const { url } = await startProxyFor([upstream.url]);
+    const client = new RawClient(url);
 
     client.send('GET');
-    await until(() => client.isOver);
+    await waitUntil(() => client.isClosed);
 
     expect(client.text).toMatch(/half$/);
   });
 
   it('closes the member connection when the client disconnects, without marking the member failed', async () => {
-    const upstream = await member(() => undefined);
-    const { url, proxy, log } = await proxyTo([upstream.url]);
-    const client = new Client(url);
+    const upstream = await startMember(() => undefined);
+    const { url, proxy, log } = await startProxyFor([upstream.url]);
+    const client = new RawClient(url);
 
     client.send('PUT', '/v2/keys/a?value=secret');
-    await until(() => upstream.seen.length === 1);
+    await waitUntil(() => upstream.requests.length === 1);
     client.socket.destroy();
-    await until(() => upstream.sockets.size === 0);
+    await waitUntil(() => upstream.sockets.size === 0);
 
     expect(proxy.endpoints()).toEqual([upstream.url]);
     expect(JSON.stringify(log)).toContain('closed request prematurely');
@@ -223,49 +226,49 @@ describe('fast path failures', () => {
 });
 
 it('adds one Via entry for each proxy in a chain', async () => {
-  const upstream = await named('answer');
-  const innerProxy = await proxyTo([upstream.url]);
-  const outerProxy = await proxyTo([innerProxy.url], { prng: seededPrng(2) });
+  const upstream = await startNamedMember('answer');
+  const innerProxy = await startProxyFor([upstream.url]);
+  const outerProxy = await startProxyFor([innerProxy.url], { prng: seededPrng(2) });
 
   for (const { url } of [outerProxy, innerProxy, outerProxy]) {
-    const client = new Client(url);
+    const client = new RawClient(url);
     client.send('GET');
-    await client.heard('answer');
+    await client.readUntil('answer');
   }
 
   // The outer proxy's probe is forwarded too, so filter it out.
-  const requests = upstream.seen.filter(({ url }) => url.startsWith('/v2/'));
+  const requests = upstream.requests.filter(({ url }) => url.startsWith('/v2/'));
   const hopCounts = requests.map(({ headers }) => headers.via?.split(', ').length);
   expect(hopCounts).toEqual([2, 1, 2]);
 });
 
 it('forwards a read and rejects a write on the same connection in readonly mode', async () => {
-  const upstream = await named('answer');
-  const { url } = await proxyTo([upstream.url], { mode: 'readonly' });
-  const client = new Client(url);
+  const upstream = await startNamedMember('answer');
+  const { url } = await startProxyFor([upstream.url], { mode: 'readonly' });
+  const client = new RawClient(url);
 
   client.send('GET');
-  await client.heard('answer');
+  await client.readUntil('answer');
   client.send('PUT');
-  const rejection = await client.heard('\r\n\r\n');
+  const rejection = await client.readUntil('\r\n\r\n');
 
-  expect([rejection.slice(0, 12), upstream.seen.length]).toEqual(['HTTP/1.1 501', 1]);
+  expect([rejection.slice(0, 12), upstream.requests.length]).toEqual(['HTTP/1.1 501', 1]);
 });
 
 it('finishes the current response and then closes the connection on shutdown', async () => {
   let respond: () => void = () => undefined;
-  const upstream = await member((response) => {
+  const upstream = await startMember((response) => {
     respond = () => void response.end('late');
   });
-  const { url, proxy } = await proxyTo([upstream.url]);
-  const client = new Client(url);
+  const { url, proxy } = await startProxyFor([upstream.url]);
+  const client = new RawClient(url);
   client.send('GET');
-  await until(() => upstream.seen.length === 1);
+  await waitUntil(() => upstream.requests.length === 1);
 
   const closed = proxy.close();
   respond();
   await closed;
-  await until(() => client.isOver);
+  await waitUntil(() => client.isClosed);
 
   expect(client.text).toMatch(/\r\nConnection: close\r\n\r\nlate$/);
 });

@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { readProxyConfig } from '../src/config.js';
-import { tempDir } from './support/world.js';
+import { makeTestDir } from './support/world.js';
 
 const clusterFlags = ['-initial-cluster', 'n1=http://127.0.0.1:1'];
 
@@ -52,14 +52,14 @@ it.each([
   [['-discovry', 'x'], 2, /Did you mean -discovery\?/],
   [[...clusterFlags, '-listen-client-urls', 'https://127.0.0.1:1'], 1, /cannot listen on TLS/],
 ])('rejects %j', (args, code, message) => {
-  expect(readProxyConfig([...args, '-data-dir', tempDir()], {})).toMatchObject({
+  expect(readProxyConfig([...args, '-data-dir', makeTestDir()], {})).toMatchObject({
     code,
     stderr: expect.stringMatching(message) as string,
   });
 });
 
 it('needs no cluster flags if the data directory has saved peers', () => {
-  const dataDir = tempDir();
+  const dataDir = makeTestDir();
   mkdirSync(join(dataDir, 'proxy'));
   writeFileSync(join(dataDir, 'proxy/cluster'), '{"PeerURLs":["http://127.0.0.1:1"]}');
 
@@ -67,7 +67,7 @@ it('needs no cluster flags if the data directory has saved peers', () => {
 });
 
 it("rejects a member's data directory, which neither program could use afterwards", () => {
-  const dataDir = tempDir();
+  const dataDir = makeTestDir();
   mkdirSync(join(dataDir, 'member'));
 
   expect(readProxyConfig([...clusterFlags, '-data-dir', dataDir], {})).toMatchObject({

@@ -3,25 +3,32 @@ import { chmodSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync
 import { join } from 'node:path';
 import { ManualClock, RecordingLog, refusingUrl } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { Directory, ProxyError } from '../src/directory.js';
-import type { DirectoryOptions } from '../src/directory.js';
+import { MemberDirectory, ProxyError } from '../src/directory.js';
+import type { MemberDirectoryOptions } from '../src/directory.js';
 import { Endpoints } from '../src/endpoints.js';
-import { asMember, member, peer, rawMember, tempDir, until } from './support/world.js';
+import {
+  toMemberInfo,
+  startMember,
+  startPeer,
+  startRawMember,
+  makeTestDir,
+  waitUntil,
+} from './support/world.js';
 
 type Fixture = {
-  readonly directory: Directory;
+  readonly directory: MemberDirectory;
   readonly endpoints: Endpoints;
   readonly clock: ManualClock;
   readonly log: RecordingLog;
   readonly file: string;
 };
 
-function createFixture(options: Partial<DirectoryOptions>): Fixture {
+function createFixture(options: Partial<MemberDirectoryOptions>): Fixture {
   const endpoints = new Endpoints(5_000);
   const clock = new ManualClock();
   const log = new RecordingLog();
-  const dataDir = options.dataDir ?? tempDir();
-  const directory = new Directory({
+  const dataDir = options.dataDir ?? makeTestDir();
+  const directory = new MemberDirectory({
     dataDir,
     peerUrls: [],
     refreshIntervalMs: 30_000,
@@ -29,7 +36,7 @@ function createFixture(options: Partial<DirectoryOptions>): Fixture {
     clock,
     logger: log,
     dialling: { dialMap: (host) => host },
-    isOwn: () => false,
+    isSelf: () => false,
     ...options,
   });
   onTestFinished(() => directory.close());
@@ -37,7 +44,7 @@ function createFixture(options: Partial<DirectoryOptions>): Fixture {
 }
 
 function createDataDirWith(text: string): string {
-  const dataDir = tempDir();
+  const dataDir = makeTestDir();
   mkdirSync(join(dataDir, 'proxy'));
   writeFileSync(join(dataDir, 'proxy', 'cluster'), text);
   return dataDir;
@@ -45,9 +52,9 @@ function createDataDirWith(text: string): string {
 
 describe('the proxy/cluster file', () => {
   it('is written as etcd writes it: sorted peer URLs, mode 0600, no newline', async () => {
-    const peerServer = await peer(() => [
-      asMember('http://c', 'http://b:1'),
-      asMember('http://d', 'http://a:1'),
+    const peerServer = await startPeer(() => [
+      toMemberInfo('http://c', 'http://b:1'),
+      toMemberInfo('http://d', 'http://a:1'),
     ]);
     const { directory, file } = createFixture({ peerUrls: [peerServer.url] });
 
@@ -62,8 +69,8 @@ describe('the proxy/cluster file', () => {
   it.each(['{"PeerURLs":["PEER"]}', '{"peerURLs":["PEER"]}\n'])(
     'takes precedence over the flags when it contains %s',
     async (text) => {
-      const savedPeer = await peer(() => [asMember('http://remembered')]);
-      const flagPeer = await peer(() => [asMember('http://flag')]);
+      const savedPeer = await startPeer(() => [toMemberInfo('http://remembered')]);
+      const flagPeer = await startPeer(() => [toMemberInfo('http://flag')]);
       const dataDir = createDataDirWith(text.replace('PEER', savedPeer.url));
       const { directory, endpoints } = createFixture({ dataDir, peerUrls: [flagPeer.url] });
 
@@ -74,7 +81,7 @@ describe('the proxy/cluster file', () => {
   );
 
   it('is ignored in favor of the flags when its peer list is empty', async () => {
-    const flagPeer = await peer(() => [asMember('http://flag')]);
+    const flagPeer = await startPeer(() => [toMemberInfo('http://flag')]);
     const dataDir = createDataDirWith('{"PeerURLs":[]}');
     const { directory, endpoints } = createFixture({ dataDir, peerUrls: [flagPeer.url] });
 
@@ -101,7 +108,7 @@ describe('the proxy/cluster file', () => {
   });
 
   it('causes an error if it is unwritable at startup, but only a log line later', async () => {
-    const peerServer = await peer(() => [asMember('http://c', 'http://new:1')]);
+    const peerServer = await startPeer(() => [toMemberInfo('http://c', 'http://new:1')]);
     const { directory, endpoints, log, file } = createFixture({ peerUrls: [peerServer.url] });
     mkdirSync(`${file}.bak`);
 
@@ -109,7 +116,7 @@ describe('the proxy/cluster file', () => {
 
     expect(endpoints.list(0)).toEqual(['http://c']);
     expect(log.lines.map((line) => line.message)).toContain('proxy: cannot save the peer list');
-    const unwritableDir = tempDir();
+    const unwritableDir = makeTestDir();
     writeFileSync(join(unwritableDir, 'proxy'), 'a file');
     expect(() => createFixture({ dataDir: unwritableDir })).toThrow('cannot write');
     chmodSync(unwritableDir, 0o700);
@@ -118,8 +125,8 @@ describe('the proxy/cluster file', () => {
 
 describe('refreshing the member list', () => {
   it('tries the peers in turn, and uses the first non-empty member list', async () => {
-    const emptyPeer = await peer(() => []);
-    const goodPeer = await peer(() => [asMember('http://c')]);
+    const emptyPeer = await startPeer(() => []);
+    const goodPeer = await startPeer(() => [toMemberInfo('http://c')]);
     const { directory, endpoints } = createFixture({
       peerUrls: [await refusingUrl(), emptyPeer.url, goodPeer.url],
     });
@@ -130,7 +137,7 @@ describe('refreshing the member list', () => {
   });
 
   it('keeps the last members when no peer responds', async () => {
-    const peerServer = await peer(() => [asMember('http://c', peerServer.url)]);
+    const peerServer = await startPeer(() => [toMemberInfo('http://c', peerServer.url)]);
     const { directory, endpoints } = createFixture({ peerUrls: [peerServer.url] });
     await directory.refresh();
 
@@ -142,8 +149,8 @@ describe('refreshing the member list', () => {
 
   it('rejects a different cluster on the same addresses', async () => {
     let id = 'aa';
-    const peerServer = await peer(
-      () => [asMember(`http://${id}`, peerServer.url)],
+    const peerServer = await startPeer(
+      () => [toMemberInfo(`http://${id}`, peerServer.url)],
       () => id,
     );
     const { directory, endpoints, log } = createFixture({ peerUrls: [peerServer.url] });
@@ -157,15 +164,15 @@ describe('refreshing the member list', () => {
   });
 
   it('skips URLs that point back to the proxy or cannot be dialed', async () => {
-    const peerServer = await peer(() => [
-      asMember('http://self'),
-      asMember('https://secure'),
-      asMember('nonsense'),
-      asMember('http://c'),
+    const peerServer = await startPeer(() => [
+      toMemberInfo('http://self'),
+      toMemberInfo('https://secure'),
+      toMemberInfo('nonsense'),
+      toMemberInfo('http://c'),
     ]);
     const { directory, endpoints, log } = createFixture({
       peerUrls: [peerServer.url],
-      isOwn: (url) => url === 'http://self',
+      isSelf: (url) => url === 'http://self',
     });
 
     await directory.refresh();
@@ -180,25 +187,25 @@ describe('refreshing the member list', () => {
 describe('refresh scheduling', () => {
   it('refreshes quickly while no member is known, then at the interval, and early after a failure', async () => {
     let members: unknown[] = [];
-    const peerServer = await peer(() => members);
+    const peerServer = await startPeer(() => members);
     const { directory, clock } = createFixture({ peerUrls: [peerServer.url] });
     await directory.start();
     const waitForRequests = (count: number): Promise<void> =>
-      until(() => peerServer.seen.length === count);
+      waitUntil(() => peerServer.requests.length === count);
 
     await clock.advance(100);
     await waitForRequests(2);
-    members = [asMember('http://c', peerServer.url)];
-    await until(() => clock.pendingTimers === 1);
+    members = [toMemberInfo('http://c', peerServer.url)];
+    await waitUntil(() => clock.pendingTimers === 1);
     await clock.advance(100);
     await waitForRequests(3);
-    await until(() => clock.pendingTimers === 1);
+    await waitUntil(() => clock.pendingTimers === 1);
     await clock.advance(29_999);
-    const countBeforeInterval = peerServer.seen.length;
+    const countBeforeInterval = peerServer.requests.length;
     directory.refreshSoon();
     directory.refreshSoon();
     await clock.advance(499);
-    const countBeforeEarlyRefresh = peerServer.seen.length;
+    const countBeforeEarlyRefresh = peerServer.requests.length;
     await clock.advance(1);
     await waitForRequests(4);
 
@@ -206,29 +213,29 @@ describe('refresh scheduling', () => {
   });
 
   it('stops on close(), even during a refresh, and writes nothing afterwards', async () => {
-    const frozen = await rawMember((socket) => void socket.resume());
+    const frozen = await startRawMember((socket) => void socket.resume());
     const { directory, clock, file } = createFixture({ peerUrls: [frozen.url] });
     const started = directory.start();
-    await until(() => frozen.sockets.size === 1);
+    await waitUntil(() => frozen.sockets.size === 1);
 
     directory.close();
     await started;
 
     expect(clock.pendingTimers).toBe(0);
     expect(readFileSync(file, 'utf8')).toContain(frozen.url);
-    await until(() => frozen.sockets.size === 0);
+    await waitUntil(() => frozen.sockets.size === 0);
   });
 
   it('recovers after a peer returns an invalid response', async () => {
     let text = 'nonsense';
-    const peerServer = await member((response) => {
+    const peerServer = await startMember((response) => {
       response.setHeader('X-Etcd-Cluster-Id', 'a');
       response.end(text);
     });
     const { directory, endpoints } = createFixture({ peerUrls: [peerServer.url] });
 
     await directory.refresh();
-    text = JSON.stringify([asMember('http://c')]);
+    text = JSON.stringify([toMemberInfo('http://c')]);
     await directory.refresh();
 
     expect(endpoints.list(0)).toEqual(['http://c']);

@@ -21,7 +21,7 @@ it('rotates which endpoint comes first', () => {
 it('skips a failed endpoint for exactly the failure wait', () => {
   const endpoints = createEndpoints('a', 'b');
 
-  endpoints.failed('a', 100);
+  endpoints.markFailed('a', 100);
 
   expect(endpoints.available(5_099)).toEqual(['b']);
   expect([...endpoints.available(5_100)].sort()).toEqual(['a', 'b']);
@@ -29,8 +29,8 @@ it('skips a failed endpoint for exactly the failure wait', () => {
 
 it('keeps skipping a failed endpoint after a refresh, and ignores unknown URLs', () => {
   const endpoints = createEndpoints('a', 'b');
-  endpoints.failed('a', 0);
-  endpoints.failed('z', 0);
+  endpoints.markFailed('a', 0);
+  endpoints.markFailed('z', 0);
 
   const count = endpoints.refresh(['c', 'a', 'a']);
 

@@ -3,14 +3,23 @@
 import { connect } from 'node:net';
 import { refusingUrl } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
-import { ask, collect, member, named, open, proxyTo, rawMember, until } from './support/world.js';
+import {
+  sendRequest,
+  readAll,
+  startMember,
+  startNamedMember,
+  openRequest,
+  startProxyFor,
+  startRawMember,
+  waitUntil,
+} from './support/world.js';
 
 describe('forwarding a request', () => {
   it('passes the request to the member unchanged, except for hop-by-hop headers', async () => {
-    const upstream = await member((response) => response.end('ok'));
-    const { url } = await proxyTo([upstream.url]);
+    const upstream = await startMember((response) => response.end('ok'));
+    const { url } = await startProxyFor([upstream.url]);
 
-    await ask(url, '/v2/keys/a%2Fb?wait=maybe&%zz', {
+    await sendRequest(url, '/v2/keys/a%2Fb?wait=maybe&%zz', {
       method: 'PUT',
       headers: {
         Host: 'etcd.test:4001',
@@ -26,7 +35,7 @@ describe('forwarding a request', () => {
       body: 'value=1',
     });
 
-    const [recorded] = upstream.seen;
+    const [recorded] = upstream.requests;
     expect(recorded).toMatchObject({ method: 'PUT', url: '/v2/keys/a%2Fb?wait=maybe&%zz' });
     expect(recorded?.body.toString()).toBe('value=1');
     expect(recorded?.headers).toEqual({
@@ -41,12 +50,12 @@ describe('forwarding a request', () => {
   });
 
   it('forwards an 11 MiB body, also when it is chunked and expects 100 Continue', async () => {
-    const upstream = await member((response, { body }) => response.end(String(body.length)));
-    const { url } = await proxyTo([upstream.url]);
+    const upstream = await startMember((response, { body }) => response.end(String(body.length)));
+    const { url } = await startProxyFor([upstream.url]);
     const body = Buffer.alloc(11 * 1024 * 1024, 'x');
 
-    const withLength = await ask(url, '/v2/keys/a', { method: 'PUT', body });
-    const chunked = await ask(url, '/v2/keys/a', {
+    const withLength = await sendRequest(url, '/v2/keys/a', { method: 'PUT', body });
+    const chunked = await sendRequest(url, '/v2/keys/a', {
       method: 'POST',
       headers: { 'Transfer-Encoding': 'chunked', Expect: '100-continue' },
       body,
@@ -56,43 +65,45 @@ describe('forwarding a request', () => {
   });
 
   it('rejects a larger body without contacting the member', async () => {
-    const upstream = await named('a');
-    const { url } = await proxyTo([upstream.url]);
+    const upstream = await startNamedMember('a');
+    const { url } = await startProxyFor([upstream.url]);
 
-    const result = await ask(url, '/v2/keys/a', {
+    const result = await sendRequest(url, '/v2/keys/a', {
       method: 'PUT',
       body: Buffer.alloc(11 * 1024 * 1024 + 1),
     });
 
-    expect([result.status, upstream.seen.length]).toEqual([413, 0]);
+    expect([result.status, upstream.requests.length]).toEqual([413, 0]);
   });
 
   it('does not forward a request whose client disconnects during the body', async () => {
-    const upstream = await named('a');
-    const { url } = await proxyTo([upstream.url]);
+    const upstream = await startNamedMember('a');
+    const { url } = await startProxyFor([upstream.url]);
     const { port } = new URL(url);
     const socket = connect({ host: '127.0.0.1', port: Number(port) });
     socket.write('PUT /v2/keys/a HTTP/1.1\r\nHost: x\r\nContent-Length: 100\r\n\r\nvalue=');
 
-    await until(() => socket.bytesWritten > 50);
+    await waitUntil(() => socket.bytesWritten > 50);
     socket.destroy();
-    await ask(url, '/version');
+    await sendRequest(url, '/version');
 
-    expect(upstream.seen.map((recorded) => recorded.method)).toEqual(['GET']);
+    expect(upstream.requests.map((recorded) => recorded.method)).toEqual(['GET']);
   });
 
   it('rejects a request that has looped back to the same proxy', async () => {
-    const { url: emptyProxyUrl, proxy } = await proxyTo([]);
+    const { url: emptyProxyUrl, proxy } = await startProxyFor([]);
     const viaHeaders: string[] = [];
-    const loopingMember = await member((response, { headers }) => {
+    const loopingMember = await startMember((response, { headers }) => {
       viaHeaders.push(headers.via ?? '');
-      void ask(url, '/v2/keys/a', { headers: { Via: headers.via ?? '' } }).then((result) => {
-        response.writeHead(result.status).end(result.text);
-      });
+      void sendRequest(url, '/v2/keys/a', { headers: { Via: headers.via ?? '' } }).then(
+        (result) => {
+          response.writeHead(result.status).end(result.text);
+        },
+      );
     });
-    const { url } = await proxyTo([loopingMember.url]);
+    const { url } = await startProxyFor([loopingMember.url]);
 
-    const result = await ask(url, '/v2/keys/a');
+    const result = await sendRequest(url, '/v2/keys/a');
 
     expect([emptyProxyUrl, proxy.endpoints().length]).toEqual([emptyProxyUrl, 0]);
     expect([result.status, viaHeaders.length]).toEqual([502, 1]);
@@ -102,7 +113,7 @@ describe('forwarding a request', () => {
 
 describe('forwarding a response', () => {
   it('returns the status, repeated headers and body, without hop-by-hop headers', async () => {
-    const upstream = await member((response) => {
+    const upstream = await startMember((response) => {
       response.writeHead(
         412,
         [
@@ -116,9 +127,9 @@ describe('forwarding a response', () => {
       );
       response.end('{"errorCode":105}\n');
     });
-    const { url } = await proxyTo([upstream.url]);
+    const { url } = await startProxyFor([upstream.url]);
 
-    const result = await ask(url, '/v2/keys/a', { method: 'PUT', body: 'value=1' });
+    const result = await sendRequest(url, '/v2/keys/a', { method: 'PUT', body: 'value=1' });
 
     expect([result.status, result.text]).toEqual([412, '{"errorCode":105}\n']);
     const rawHeaderText = result.rawHeaders.join('|');
@@ -128,30 +139,36 @@ describe('forwarding a response', () => {
   });
 
   it('passes on a 503 from the member without retrying', async () => {
-    const upstream = await member((response) => response.writeHead(503).end('{"message":"x"}'));
-    const { url } = await proxyTo([upstream.url, upstream.url]);
+    const upstream = await startMember((response) =>
+      response.writeHead(503).end('{"message":"x"}'),
+    );
+    const { url } = await startProxyFor([upstream.url, upstream.url]);
 
-    const result = await ask(url, '/health');
+    const result = await sendRequest(url, '/health');
 
-    expect([result.status, result.text, upstream.seen.length]).toEqual([503, '{"message":"x"}', 1]);
+    expect([result.status, result.text, upstream.requests.length]).toEqual([
+      503,
+      '{"message":"x"}',
+      1,
+    ]);
   });
 
   it('streams the head immediately, then each event as it arrives', async () => {
     let send: (text: string) => void = () => undefined;
-    const upstream = await member((response) => {
+    const upstream = await startMember((response) => {
       response.writeHead(200, { 'X-Etcd-Index': '7' });
       response.flushHeaders();
       send = (text) => void response.write(text);
     });
-    const { url } = await proxyTo([upstream.url]);
+    const { url } = await startProxyFor([upstream.url]);
 
-    const { response, leave: disconnect } = await open(url, '/v2/keys/a?wait=true&stream=true');
+    const { response, disconnect } = await openRequest(url, '/v2/keys/a?wait=true&stream=true');
     const received: string[] = [];
     response.on('data', (chunk: Buffer) => received.push(chunk.toString()));
     for (const event of ['one', 'two']) {
       const count = received.length;
       send(event);
-      await until(() => received.length > count);
+      await waitUntil(() => received.length > count);
     }
     disconnect();
 
@@ -159,37 +176,37 @@ describe('forwarding a response', () => {
   });
 
   it('passes on the empty body with which a member ends a watch on graceful shutdown', async () => {
-    const upstream = await member((response) => {
+    const upstream = await startMember((response) => {
       response.writeHead(200, { 'X-Etcd-Index': '7' });
       response.flushHeaders();
       response.end();
     });
-    const { url } = await proxyTo([upstream.url]);
+    const { url } = await startProxyFor([upstream.url]);
 
-    const result = await ask(url, '/v2/keys/a?wait=true');
+    const result = await sendRequest(url, '/v2/keys/a?wait=true');
 
     expect([result.status, result.text]).toEqual([200, '']);
   });
 
   it('aborts the response when the member aborts it', async () => {
-    const upstream = await member((response) => {
+    const upstream = await startMember((response) => {
       response.writeHead(200, { 'Content-Length': '100' });
       response.write('half');
       setImmediate(() => response.socket?.destroy());
     });
-    const { url } = await proxyTo([upstream.url]);
+    const { url } = await startProxyFor([upstream.url]);
 
-    const { response } = await open(url, '/v2/keys/a');
+    const { response } = await openRequest(url, '/v2/keys/a');
 
-    await expect(collect(response)).rejects.toThrow('aborted');
+    await expect(readAll(response)).rejects.toThrow('aborted');
   });
 
   it('delivers a response larger than all buffers to a slow reader', async () => {
     const big = Buffer.alloc(8 * 1024 * 1024, 'y');
-    const upstream = await member((response) => response.end(big));
-    const { url } = await proxyTo([upstream.url]);
+    const upstream = await startMember((response) => response.end(big));
+    const { url } = await startProxyFor([upstream.url]);
 
-    const { response } = await open(url, '/v2/keys/a');
+    const { response } = await openRequest(url, '/v2/keys/a');
     let bytes = 0;
     for await (const chunk of response) {
       bytes += (chunk as Buffer).length;
@@ -200,39 +217,39 @@ describe('forwarding a response', () => {
   });
 
   it('returns 502 for an invalid status code, and keeps running', async () => {
-    const upstream = await rawMember((socket) => {
+    const upstream = await startRawMember((socket) => {
       socket.once('data', () => socket.end('HTTP/1.1 099 Odd\r\nContent-Length: 0\r\n\r\n'));
     });
-    const { url } = await proxyTo([upstream.url]);
+    const { url } = await startProxyFor([upstream.url]);
 
-    const invalid = await ask(url, '/v2/keys/a');
-    const local = await ask(url, '/v2/config/local/proxy');
+    const invalid = await sendRequest(url, '/v2/keys/a');
+    const local = await sendRequest(url, '/v2/config/local/proxy');
 
     expect([invalid.status, local.status]).toEqual([502, 200]);
   });
 
   it('returns 502 when the member switches protocols', async () => {
-    const upstream = await rawMember((socket) => {
+    const upstream = await startRawMember((socket) => {
       socket.once('data', () => {
         socket.write(
           'HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: x\r\n\r\n',
         );
       });
     });
-    const { url } = await proxyTo([upstream.url]);
+    const { url } = await startProxyFor([upstream.url]);
 
-    expect((await ask(url, '/v2/keys/a')).status).toBe(502);
+    expect((await sendRequest(url, '/v2/keys/a')).status).toBe(502);
   });
 });
 
 describe('write failover', () => {
   it('tries the next member when a dial fails', async () => {
-    const healthy = await named('good');
-    const { url } = await proxyTo([await refusingUrl(), await refusingUrl(), healthy.url]);
+    const healthy = await startNamedMember('good');
+    const { url } = await startProxyFor([await refusingUrl(), await refusingUrl(), healthy.url]);
 
     const bodies = [];
     for (let i = 0; i < 3; i += 1) {
-      bodies.push((await ask(url, '/v2/keys/a', { method: 'PUT', body: 'value=1' })).text);
+      bodies.push((await sendRequest(url, '/v2/keys/a', { method: 'PUT', body: 'value=1' })).text);
     }
 
     expect(bodies).toEqual(['good', 'good', 'good']);
@@ -241,16 +258,16 @@ describe('write failover', () => {
   it.each(['PUT', 'POST', 'DELETE'])(
     'never retries a %s that a member may have received',
     async (method) => {
-      const startDroppingMember = async (): ReturnType<typeof member> =>
-        member((response) => response.socket?.destroy());
+      const startDroppingMember = async (): ReturnType<typeof startMember> =>
+        startMember((response) => response.socket?.destroy());
       const members = [
         await startDroppingMember(),
         await startDroppingMember(),
         await startDroppingMember(),
       ];
-      const { url } = await proxyTo(members.map((fake) => fake.url));
+      const { url } = await startProxyFor(members.map((fake) => fake.url));
 
-      const result = await ask(url, '/v2/keys/a?prevIndex=7', { method });
+      const result = await sendRequest(url, '/v2/keys/a?prevIndex=7', { method });
 
       expect(result.status).toBe(502);
       expect(JSON.parse(result.text)).toEqual({
@@ -258,21 +275,21 @@ describe('write failover', () => {
           'proxy: unable to get response from 1 endpoint(s): the outcome of this write is ' +
           'unknown, so it was not retried',
       });
-      expect(members.map((fake) => fake.seen.length).sort()).toEqual([0, 0, 1]);
+      expect(members.map((fake) => fake.requests.length).sort()).toEqual([0, 0, 1]);
     },
   );
 
   it('does not retry when the member closes a reused connection', async () => {
     let calls = 0;
-    const upstream = await member((response) => {
+    const upstream = await startMember((response) => {
       calls += 1;
       if (calls === 2) response.socket?.destroy();
       else response.end('ok');
     });
-    const { url } = await proxyTo([upstream.url]);
-    await ask(url, '/v2/keys/a', { method: 'PUT', body: 'value=1' });
+    const { url } = await startProxyFor([upstream.url]);
+    await sendRequest(url, '/v2/keys/a', { method: 'PUT', body: 'value=1' });
 
-    const result = await ask(url, '/v2/keys/a', { method: 'PUT', body: 'value=2' });
+    const result = await sendRequest(url, '/v2/keys/a', { method: 'PUT', body: 'value=2' });
 
     expect([result.status, calls]).toEqual([502, 2]);
   });
@@ -283,46 +300,46 @@ describe('read failover', () => {
     ['GET', '/a'],
     ['POST', '/v3/kv/range'],
   ])('retries %s %s on the next member when a connection is reset', async (method, path) => {
-    const failing = await member((response) => response.socket?.resetAndDestroy());
-    const healthy = await named('good');
-    const { url } = await proxyTo([
+    const failing = await startMember((response) => response.socket?.resetAndDestroy());
+    const healthy = await startNamedMember('good');
+    const { url } = await startProxyFor([
       failing.url,
       failing.url.replace('127.0.0.1', 'localhost'),
       healthy.url,
     ]);
 
     const bodies = [];
-    for (let i = 0; i < 3; i += 1) bodies.push((await ask(url, path, { method })).text);
+    for (let i = 0; i < 3; i += 1) bodies.push((await sendRequest(url, path, { method })).text);
 
     expect(bodies).toEqual(['good', 'good', 'good']);
   });
 
   it('retries on a new connection when a reused one closes, without marking the member failed', async () => {
     let calls = 0;
-    const upstream = await member((response) => {
+    const upstream = await startMember((response) => {
       calls += 1;
       if (calls === 2) response.socket?.destroy();
       else response.end('ok');
     });
-    const { url, proxy } = await proxyTo([upstream.url]);
-    await ask(url, '/a');
+    const { url, proxy } = await startProxyFor([upstream.url]);
+    await sendRequest(url, '/a');
 
-    const result = await ask(url, '/a');
+    const result = await sendRequest(url, '/a');
 
     expect([result.text, proxy.endpoints()]).toEqual(['ok', [upstream.url]]);
   });
 
   it('returns 502 with the number of members tried when all of them fail', async () => {
-    const { url } = await proxyTo([await refusingUrl(), await refusingUrl()]);
+    const { url } = await startProxyFor([await refusingUrl(), await refusingUrl()]);
 
-    const result = await ask(url, '/a');
+    const result = await sendRequest(url, '/a');
 
     expect([result.status, result.headers['content-type'], result.text]).toEqual([
       502,
       'application/json',
       '{"message":"proxy: unable to get response from 2 endpoint(s)"}',
     ]);
-    expect((await ask(url, '/a')).text).toBe(
+    expect((await sendRequest(url, '/a')).text).toBe(
       '{"message":"proxy: zero endpoints currently available"}',
     );
   });
@@ -330,30 +347,32 @@ describe('read failover', () => {
 
 describe('member connections', () => {
   it('reuses one connection for consecutive requests', async () => {
-    const upstream = await named('a');
-    const { url } = await proxyTo([upstream.url]);
+    const upstream = await startNamedMember('a');
+    const { url } = await startProxyFor([upstream.url]);
 
-    for (let i = 0; i < 5; i += 1) await ask(url, '/a');
+    for (let i = 0; i < 5; i += 1) await sendRequest(url, '/a');
 
-    expect(upstream.accepted()).toBe(1);
+    expect(upstream.acceptedCount()).toBe(1);
   });
 
   it.each(['before', 'after'])(
     'closes the connection without marking the member failed if the client disconnects %s the response head',
     async (when) => {
-      const upstream = await member((response) => {
+      const upstream = await startMember((response) => {
         if (when === 'after') response.flushHeaders();
       });
-      const { url, proxy } = await proxyTo([upstream.url]);
+      const { url, proxy } = await startProxyFor([upstream.url]);
       const { port } = new URL(url);
       const socket = connect({ host: '127.0.0.1', port: Number(port) });
       let received = '';
       socket.on('data', (chunk: Buffer) => (received += chunk.toString()));
       socket.write('GET /v2/keys/a?wait=true HTTP/1.1\r\nHost: x\r\n\r\n');
-      await until(() => upstream.seen.length === 1 && (when === 'before' || received !== ''));
+      await waitUntil(
+        () => upstream.requests.length === 1 && (when === 'before' || received !== ''),
+      );
 
       socket.destroy();
-      await until(() => upstream.sockets.size === 0);
+      await waitUntil(() => upstream.sockets.size === 0);
 
       expect(proxy.endpoints()).toEqual([upstream.url]);
     },

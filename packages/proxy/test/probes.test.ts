@@ -2,8 +2,8 @@
 // serving.
 import type { Socket } from 'node:net';
 import { expect, it } from 'vitest';
-import { Client } from './support/client.js';
-import { ask, proxyTo, rawMember } from './support/world.js';
+import { RawClient } from './support/client.js';
+import { sendRequest, startProxyFor, startRawMember } from './support/world.js';
 
 const okResponse = (body: string): string =>
   `HTTP/1.1 200 OK\r\nContent-Length: ${body.length}\r\n\r\n${body}`;
@@ -22,7 +22,7 @@ async function startProbedMember(name: string, serves: boolean | 'silent', port 
   };
   const respond = (socket: Socket): void =>
     void socket.on('data', () => socket.write(okResponse(name)));
-  return { state, ...(await rawMember(respond, { port, probed: respondToProbe })) };
+  return { state, ...(await startRawMember(respond, { port, probed: respondToProbe })) };
 }
 
 /** Sends four requests in a row, and returns the names of the members that responded. */
@@ -32,13 +32,13 @@ async function respondingMembers(
   path = '/v2/keys/a',
 ): Promise<string> {
   const names = new Set<string>();
-  for (let i = 0; i < 4; i += 1) names.add((await ask(url, path, { method })).text);
+  for (let i = 0; i < 4; i += 1) names.add((await sendRequest(url, path, { method })).text);
   return [...names].sort().join();
 }
 
 it('probes a member once, probes it again after a restart, and skips it until it is serving', async () => {
   const [a, b] = [await startProbedMember('a', true), await startProbedMember('b', true)];
-  const { url } = await proxyTo([a.url, b.url]);
+  const { url } = await startProxyFor([a.url, b.url]);
   expect(await respondingMembers(url)).toBe('a,b');
 
   await a.stop();
@@ -55,18 +55,18 @@ it.each([false, 'silent'] as const)(
   'does not tunnel gRPC clients to a member whose probe result is %s',
   async (serves) => {
     const [a, b] = [await startProbedMember('<a>', serves), await startProbedMember('<b>', true)];
-    const { url } = await proxyTo([a.url, b.url]);
+    const { url } = await startProxyFor([a.url, b.url]);
 
     for (let i = 0; i < 2; i += 1) {
-      const client = new Client(url);
+      const client = new RawClient(url);
       client.socket.write('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
-      expect(await client.heard('>')).toContain('<b>');
+      expect(await client.readUntil('>')).toContain('<b>');
     }
   },
 );
 
 it('forwards to a member that is not serving yet if there is no other', async () => {
-  const { url } = await proxyTo([(await startProbedMember('a', false)).url]);
+  const { url } = await startProxyFor([(await startProbedMember('a', false)).url]);
 
   expect(await respondingMembers(url)).toBe('a');
 });

@@ -7,26 +7,26 @@ import { systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import { ProxyError } from '../src/directory.js';
 import {
-  ask,
-  asMember,
-  member,
-  named,
-  open,
-  peer,
-  proxyTo,
-  proxyWith,
-  rawMember,
-  until,
+  sendRequest,
+  toMemberInfo,
+  startMember,
+  startNamedMember,
+  openRequest,
+  startPeer,
+  startProxyFor,
+  startTestProxy,
+  startRawMember,
+  waitUntil,
 } from './support/world.js';
 
 describe('client limit', () => {
   it('evicts the oldest idle connections, keeps a watch open, and serves new requests', async () => {
-    const upstream = await member((response, { url }) => {
+    const upstream = await startMember((response, { url }) => {
       if (url.includes('wait=true')) response.flushHeaders();
       else response.end('a');
     });
-    const { url } = await proxyTo([upstream.url], { clientsMax: 3 });
-    const watch = await open(url, '/v2/keys/a?wait=true');
+    const { url } = await startProxyFor([upstream.url], { clientsMax: 3 });
+    const watch = await openRequest(url, '/v2/keys/a?wait=true');
     const idleClients = await Promise.all(
       Array.from({ length: 4 }, async () => {
         const socket = connect(Number(new URL(url).port), '127.0.0.1');
@@ -37,34 +37,34 @@ describe('client limit', () => {
       }),
     );
 
-    const result = await ask(url, '/v2/keys/a');
+    const result = await sendRequest(url, '/v2/keys/a');
 
     expect(result.text).toBe('a');
     await Promise.all(idleClients.slice(0, 3).map(({ closed }) => closed));
     expect(watch.response.destroyed).toBe(false);
-    watch.leave();
+    watch.disconnect();
   });
 });
 
 describe('local paths', () => {
   it('lists the endpoints as plain text with a trailing newline', async () => {
-    const upstream = await named('a');
-    const { url } = await proxyTo([upstream.url]);
+    const upstream = await startNamedMember('a');
+    const { url } = await startProxyFor([upstream.url]);
 
-    const result = await ask(url, '/v2/config/local/proxy');
+    const result = await sendRequest(url, '/v2/config/local/proxy');
 
     expect([result.status, result.headers['content-type'], result.text]).toEqual([
       200,
       'text/plain; charset=utf-8',
       `{"endpoints":["${upstream.url}"]}\n`,
     ]);
-    expect(upstream.seen).toEqual([]);
+    expect(upstream.requests).toEqual([]);
   });
 
   it('rejects a PUT to the endpoint list with 405', async () => {
-    const { url } = await proxyTo([]);
+    const { url } = await startProxyFor([]);
 
-    const result = await ask(url, '/v2/config/local/proxy', { method: 'PUT', body: 'x' });
+    const result = await sendRequest(url, '/v2/config/local/proxy', { method: 'PUT', body: 'x' });
 
     expect([result.status, result.headers.allow, result.text]).toEqual([
       405,
@@ -74,12 +74,12 @@ describe('local paths', () => {
   });
 
   it('counts requests by method in /metrics', async () => {
-    const upstream = await named('a');
-    const { url } = await proxyTo([upstream.url]);
-    await ask(url, '/a');
-    await ask(url, '/a', { method: 'PUT', body: 'value=1' });
+    const upstream = await startNamedMember('a');
+    const { url } = await startProxyFor([upstream.url]);
+    await sendRequest(url, '/a');
+    await sendRequest(url, '/a', { method: 'PUT', body: 'value=1' });
 
-    const { text } = await ask(url, '/metrics');
+    const { text } = await sendRequest(url, '/metrics');
 
     expect(text).toContain('etcd_proxy_requests_total{method="PUT"} 1\n');
     expect(text).toContain('etcd_proxy_requests_total{method="GET"} 2\n');
@@ -89,11 +89,11 @@ describe('local paths', () => {
   });
 
   it('counts dropped requests by reason in /metrics', async () => {
-    const { url } = await proxyTo([await refusingUrl()]);
-    await ask(url, '/a');
-    await ask(url, '/a');
+    const { url } = await startProxyFor([await refusingUrl()]);
+    await sendRequest(url, '/a');
+    await sendRequest(url, '/a');
 
-    const { text } = await ask(url, '/metrics');
+    const { text } = await sendRequest(url, '/metrics');
 
     const dropped = [...text.matchAll(/^etcd_proxy_dropped_total\{(.*)\} (\d+)$/gm)];
     expect(Object.fromEntries(dropped.map(([, labels, count]) => [labels, count]))).toEqual({
@@ -106,7 +106,7 @@ describe('local paths', () => {
 
 describe('dial timeout', () => {
   it('does not time out when the timeout is 0', async () => {
-    const upstream = await named('a');
+    const upstream = await startNamedMember('a');
     const clock: Clock = {
       ...systemClock,
       // Fire zero-delay timers immediately, before any connection can be established.
@@ -116,9 +116,9 @@ describe('dial timeout', () => {
         return { cancel: () => undefined };
       },
     };
-    const { url } = await proxyTo([upstream.url], { dialTimeoutMs: 0, clock });
+    const { url } = await startProxyFor([upstream.url], { dialTimeoutMs: 0, clock });
 
-    const result = await ask(url, '/v2/keys/a');
+    const result = await sendRequest(url, '/v2/keys/a');
 
     expect([result.status, result.text]).toEqual([200, 'a']);
   });
@@ -128,66 +128,72 @@ describe('readonly mode', () => {
   it.each(['PUT', 'POST', 'DELETE', 'PATCH', 'HEAD', 'OPTIONS'])(
     'rejects %s on any path with an empty 501',
     async (method) => {
-      const upstream = await named('a');
-      const { url } = await proxyTo([upstream.url], { mode: 'readonly' });
+      const upstream = await startNamedMember('a');
+      const { url } = await startProxyFor([upstream.url], { mode: 'readonly' });
 
       for (const path of ['/v2/keys/a', '/v2/config/local/proxy', '/anything']) {
-        const result = await ask(url, path, { method });
+        const result = await sendRequest(url, path, { method });
         expect([result.status, result.headers['content-length'], result.text]).toEqual([
           501,
           '0',
           '',
         ]);
       }
-      expect(upstream.seen).toEqual([]);
+      expect(upstream.requests).toEqual([]);
     },
   );
 
   it('forwards reads, quorum reads and watches', async () => {
-    const upstream = await named('a');
-    const { url } = await proxyTo([upstream.url], { mode: 'readonly' });
+    const upstream = await startNamedMember('a');
+    const { url } = await startProxyFor([upstream.url], { mode: 'readonly' });
 
     for (const path of ['/v2/keys/a', '/v2/keys/a?quorum=true', '/v2/keys/a?wait=true']) {
-      expect((await ask(url, path)).text).toBe('a');
+      expect((await sendRequest(url, path)).text).toBe('a');
     }
   });
 });
 
 describe('member selection', () => {
   it('distributes requests evenly across members', async () => {
-    const members = [await named('a'), await named('b'), await named('c')];
-    const { url } = await proxyTo(members.map((fake) => fake.url));
+    const members = [
+      await startNamedMember('a'),
+      await startNamedMember('b'),
+      await startNamedMember('c'),
+    ];
+    const { url } = await startProxyFor(members.map((fake) => fake.url));
 
-    for (let i = 0; i < 9; i += 1) await ask(url, '/x');
+    for (let i = 0; i < 9; i += 1) await sendRequest(url, '/x');
 
-    expect(members.map((fake) => fake.seen.length)).toEqual([3, 3, 3]);
+    expect(members.map((fake) => fake.requests.length)).toEqual([3, 3, 3]);
   });
 
   it('skips a failed member for the failure wait, then uses it again', async () => {
     const clock = new ManualClock();
-    const [healthy, failing] = [await named('good'), await named('bad')];
-    const { url, proxy } = await proxyTo([healthy.url, failing.url], { clock });
+    const [healthy, failing] = [await startNamedMember('good'), await startNamedMember('bad')];
+    const { url, proxy } = await startProxyFor([healthy.url, failing.url], { clock });
     const port = Number(new URL(failing.url).port);
     await failing.stop();
 
-    await ask(url, '/x');
-    await ask(url, '/x');
+    await sendRequest(url, '/x');
+    await sendRequest(url, '/x');
     const endpointsWhileDown = [...proxy.endpoints()];
-    const recovered = await named('back', port);
+    const recovered = await startNamedMember('back', port);
     await clock.advance(5_000);
-    const bodies = [await ask(url, '/x'), await ask(url, '/x')].map((result) => result.text);
+    const bodies = [await sendRequest(url, '/x'), await sendRequest(url, '/x')].map(
+      (result) => result.text,
+    );
 
     expect(endpointsWhileDown).toEqual([healthy.url]);
     expect(bodies.sort()).toEqual(['back', 'good']);
-    expect(recovered.seen).toHaveLength(1);
+    expect(recovered.requests).toHaveLength(1);
   });
 
   it('fails a read over to the next member after 5 s without a response', async () => {
     const clock = new ManualClock();
-    const [frozen, healthy] = [await member(() => undefined), await named('good')];
-    const { url, proxy } = await proxyTo([frozen.url, healthy.url], { clock });
-    const pending = [ask(url, '/v2/keys/a'), ask(url, '/v2/keys/a')];
-    await until(() => frozen.seen.length === 1);
+    const [frozen, healthy] = [await startMember(() => undefined), await startNamedMember('good')];
+    const { url, proxy } = await startProxyFor([frozen.url, healthy.url], { clock });
+    const pending = [sendRequest(url, '/v2/keys/a'), sendRequest(url, '/v2/keys/a')];
+    await waitUntil(() => frozen.requests.length === 1);
 
     await clock.advance(4_999);
     const endpointsBeforeTimeout = [...proxy.endpoints()];
@@ -206,13 +212,13 @@ describe('member selection', () => {
     "gives up on %s after 10 s without a response, which exceeds the member's own timeout",
     async (_label, method, path) => {
       const clock = new ManualClock();
-      const frozen = await member(() => undefined);
-      const { url } = await proxyTo([frozen.url], { clock });
-      const pending = ask(url, path, { method });
-      await until(() => frozen.seen.length === 1);
+      const frozen = await startMember(() => undefined);
+      const { url } = await startProxyFor([frozen.url], { clock });
+      const pending = sendRequest(url, path, { method });
+      await waitUntil(() => frozen.requests.length === 1);
 
       await clock.advance(9_999);
-      await ask(url, '/metrics');
+      await sendRequest(url, '/metrics');
       const openSockets = frozen.sockets.size;
       await clock.advance(1);
 
@@ -223,12 +229,12 @@ describe('member selection', () => {
   it('lets a member hold a watch indefinitely', async () => {
     const clock = new ManualClock();
     let respond = (): void => undefined;
-    const holdingMember = await member((response) => {
+    const holdingMember = await startMember((response) => {
       respond = () => void response.end('event');
     });
-    const { url } = await proxyTo([holdingMember.url], { clock });
-    const pending = ask(url, '/v2/keys/a?wait=true&recursive=true');
-    await until(() => holdingMember.seen.length === 1);
+    const { url } = await startProxyFor([holdingMember.url], { clock });
+    const pending = sendRequest(url, '/v2/keys/a?wait=true&recursive=true');
+    await waitUntil(() => holdingMember.requests.length === 1);
 
     await clock.advance(3_600_000);
     respond();
@@ -237,40 +243,42 @@ describe('member selection', () => {
   });
 
   it('discovers a new member soon after another one fails', async () => {
-    const [first, second] = [await named('first'), await named('second')];
+    const [first, second] = [await startNamedMember('first'), await startNamedMember('second')];
     const list = [first.url];
-    const peerServer = await peer(() =>
-      list.map((clientUrl) => asMember(clientUrl, peerServer.url)),
+    const peerServer = await startPeer(() =>
+      list.map((clientUrl) => toMemberInfo(clientUrl, peerServer.url)),
     );
-    const { url, proxy } = await proxyWith({ peerUrls: [peerServer.url] });
+    const { url, proxy } = await startTestProxy({ peerUrls: [peerServer.url] });
     list.push(second.url);
     await first.stop();
 
-    await ask(url, '/x');
-    await until(() => proxy.endpoints().includes(second.url));
+    await sendRequest(url, '/x');
+    await waitUntil(() => proxy.endpoints().includes(second.url));
 
-    expect((await ask(url, '/x')).text).toBe('second');
+    expect((await sendRequest(url, '/x')).text).toBe('second');
   });
 
   it("skips members that advertise the proxy's own address, under any name", async () => {
     const unusedUrl = await refusingUrl();
     const { port } = new URL(unusedUrl);
-    const healthy = await named('good');
+    const healthy = await startNamedMember('good');
     const selfUrls = [unusedUrl, `http://localhost:${port}`];
 
-    const { proxy } = await proxyTo([...selfUrls, healthy.url], { listenClientUrls: [unusedUrl] });
+    const { proxy } = await startProxyFor([...selfUrls, healthy.url], {
+      listenClientUrls: [unusedUrl],
+    });
 
     expect(proxy.endpoints()).toEqual([healthy.url]);
   });
 
   it('skips every local address on its own port when it listens on all addresses', async () => {
     const { port } = new URL(await refusingUrl());
-    const healthy = await named('good');
+    const healthy = await startNamedMember('good');
     const selfUrls = ['127.0.0.1', '127.9.0.1', 'localhost', '0.0.0.0'].map(
       (host) => `http://${host}:${port}`,
     );
 
-    const { proxy } = await proxyTo([...selfUrls, healthy.url], {
+    const { proxy } = await startProxyFor([...selfUrls, healthy.url], {
       listenClientUrls: [`http://0.0.0.0:${port}`],
     });
 
@@ -280,26 +288,26 @@ describe('member selection', () => {
 
 describe('read and write timeouts', () => {
   it('aborts a response that stalls for the read timeout', async () => {
-    const silent = await member((response) => {
+    const silent = await startMember((response) => {
       response.writeHead(200, { 'Content-Length': '100' });
       response.write('half');
     });
-    const { url } = await proxyTo([silent.url], { readTimeoutMs: 200 });
+    const { url } = await startProxyFor([silent.url], { readTimeoutMs: 200 });
 
-    const { response } = await open(url, '/v2/keys/a?wait=true');
+    const { response } = await openRequest(url, '/v2/keys/a?wait=true');
     response.resume();
 
     await expect(new Promise((_resolve, reject) => response.on('error', reject))).rejects.toThrow(
       'aborted',
     );
-    await until(() => silent.sockets.size === 0);
+    await waitUntil(() => silent.sockets.size === 0);
   });
 
   it('reports an unknown outcome when a member stops reading a write', async () => {
-    const stuck = await rawMember((socket) => void socket.pause());
-    const { url } = await proxyTo([stuck.url], { writeTimeoutMs: 300 });
+    const stuck = await startRawMember((socket) => void socket.pause());
+    const { url } = await startProxyFor([stuck.url], { writeTimeoutMs: 300 });
 
-    const result = await ask(url, '/v2/keys/a', {
+    const result = await sendRequest(url, '/v2/keys/a', {
       method: 'PUT',
       body: Buffer.alloc(10 * 1024 * 1024),
     });
@@ -312,18 +320,18 @@ describe('read and write timeouts', () => {
 
   it('does not time out a stalled response by default', async () => {
     const finishers: (() => void)[] = [];
-    const slow = await member((response) => {
+    const slow = await startMember((response) => {
       response.writeHead(200);
       response.write('a');
       finishers.push(() => void response.end('b'));
     });
-    const defaultProxy = await proxyTo([slow.url], { writeTimeoutMs: 100 });
-    const timeoutProxy = await proxyTo([slow.url], { readTimeoutMs: 100 });
-    const pending = ask(defaultProxy.url, '/v2/keys/a?wait=true');
-    await until(() => finishers.length === 1);
+    const defaultProxy = await startProxyFor([slow.url], { writeTimeoutMs: 100 });
+    const timeoutProxy = await startProxyFor([slow.url], { readTimeoutMs: 100 });
+    const pending = sendRequest(defaultProxy.url, '/v2/keys/a?wait=true');
+    await waitUntil(() => finishers.length === 1);
 
     // Wait until the proxy with a read timeout gives up on a request that started later.
-    const timeoutError = await ask(timeoutProxy.url, '/v2/keys/a?wait=true').catch(
+    const timeoutError = await sendRequest(timeoutProxy.url, '/v2/keys/a?wait=true').catch(
       (error: unknown) => error,
     );
     finishers[0]?.();
@@ -336,49 +344,49 @@ describe('read and write timeouts', () => {
 describe('lifecycle', () => {
   it('starts without members, and returns 503 until it finds one', async () => {
     const { port } = new URL(await refusingUrl());
-    const upstream = await named('here');
-    const { url, proxy } = await proxyWith({ peerUrls: [`http://127.0.0.1:${port}`] });
+    const upstream = await startNamedMember('here');
+    const { url, proxy } = await startTestProxy({ peerUrls: [`http://127.0.0.1:${port}`] });
 
-    const beforeDiscovery = await ask(url, '/a');
-    await member((response) => {
+    const beforeDiscovery = await sendRequest(url, '/a');
+    await startMember((response) => {
       response.setHeader('X-Etcd-Cluster-Id', 'abc');
-      response.end(JSON.stringify([asMember(upstream.url)]));
+      response.end(JSON.stringify([toMemberInfo(upstream.url)]));
     }, Number(port));
-    await until(() => proxy.endpoints().length === 1);
+    await waitUntil(() => proxy.endpoints().length === 1);
 
     expect([beforeDiscovery.status, beforeDiscovery.text]).toEqual([
       503,
       '{"message":"proxy: zero endpoints currently available"}',
     ]);
-    expect((await ask(url, '/a')).text).toBe('here');
+    expect((await sendRequest(url, '/a')).text).toBe('here');
   });
 
   it('fails to start if a port is in use, and closes its other listeners', async () => {
-    const occupant = await named('other');
+    const occupant = await startNamedMember('other');
     const unusedUrl = await refusingUrl();
 
-    const failure = await proxyWith({ listenClientUrls: [unusedUrl, occupant.url] }).catch(
+    const failure = await startTestProxy({ listenClientUrls: [unusedUrl, occupant.url] }).catch(
       (error: unknown) => error,
     );
 
     expect(failure).toBeInstanceOf(ProxyError);
     expect(failure).toMatchObject({ code: 'E_PROXY_LISTEN' });
     expect(String(failure)).toContain('address already in use');
-    await expect(ask(unusedUrl, '/')).rejects.toThrow('ECONNREFUSED');
+    await expect(sendRequest(unusedUrl, '/')).rejects.toThrow('ECONNREFUSED');
   });
 
   it('finishes requests in flight on close(), then aborts long polls', async () => {
     let respond = (): void => undefined;
-    const upstream = await member((response, { url }) => {
+    const upstream = await startMember((response, { url }) => {
       if (url === '/slow') respond = () => void response.end('done');
       else response.flushHeaders();
     });
-    const { url, proxy } = await proxyTo([upstream.url]);
-    const slow = ask(url, '/slow');
-    const longPoll = await open(url, '/v2/keys/a?wait=true');
+    const { url, proxy } = await startProxyFor([upstream.url]);
+    const slow = sendRequest(url, '/slow');
+    const longPoll = await openRequest(url, '/v2/keys/a?wait=true');
     const aborted = new Promise((resolve) => longPoll.response.on('error', resolve));
     longPoll.response.resume();
-    await until(() => upstream.seen.length === 2);
+    await waitUntil(() => upstream.requests.length === 2);
 
     const closed = proxy.close();
     respond();
@@ -386,26 +394,26 @@ describe('lifecycle', () => {
     expect((await slow).text).toBe('done');
     await closed;
     await aborted;
-    await until(() => upstream.sockets.size === 0);
-    await expect(ask(url, '/')).rejects.toThrow('ECONNREFUSED');
+    await waitUntil(() => upstream.sockets.size === 0);
+    await expect(sendRequest(url, '/')).rejects.toThrow('ECONNREFUSED');
   });
 });
 
 describe('members without the v2 API', () => {
   it('logs such a member only once', async () => {
-    const upstream = await member((response, { url }) => {
+    const upstream = await startMember((response, { url }) => {
       if (url === '/version') response.end('{"etcdserver":"3.4.23"}');
       else response.writeHead(404, { 'Content-Length': 19 }).end('404 page not found\n');
     });
     const log = new RecordingLog();
-    const { url } = await proxyTo([upstream.url], { logger: log });
+    const { url } = await startProxyFor([upstream.url], { logger: log });
 
-    const results = [await ask(url, '/v2/keys/a'), await ask(url, '/v2/keys/a')];
+    const results = [await sendRequest(url, '/v2/keys/a'), await sendRequest(url, '/v2/keys/a')];
 
     expect(results.map(({ status }) => status)).toEqual([404, 404]);
     const errorLines = () =>
       log.lines.filter(({ message }) => message.includes('cannot serve clients'));
-    await until(() => errorLines().length > 0);
+    await waitUntil(() => errorLines().length > 0);
     const reason = 'etcd 3.4.23 does not serve the v2 API; start it with --enable-v2';
     expect(errorLines().map(({ fields }) => fields)).toEqual([{ url: upstream.url, why: reason }]);
   });

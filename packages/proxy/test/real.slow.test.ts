@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { systemClock, poll } from '@corral/kit';
 import { refusingUrl } from '@corral/kit/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { ask, open } from './support/world.js';
+import { sendRequest, openRequest } from './support/world.js';
 
 const [realEtcd, realEtcdctl] = ['/usr/bin/etcd', '/usr/bin/etcdctl'];
 const ourEtcd = join(import.meta.dirname, '../../../node_modules/.bin/etcd2');
@@ -35,7 +35,7 @@ async function startProcess(
   try {
     await poll(
       () =>
-        ask(url, '/health').then(
+        sendRequest(url, '/health').then(
           (response) => (response.text.includes('true') ? true : undefined),
           () => undefined,
         ),
@@ -95,7 +95,7 @@ describe.runIf(missing.length === 0)('proxy in front of a real etcd', () => {
 
     const set = await etcdctl(ours.url, 'set', '/a', '1');
     const directGet = await etcdctl(memberUrl, 'get', '/a');
-    const { response } = await open(ours.url, '/v2/keys/a?wait=true');
+    const { response } = await openRequest(ours.url, '/v2/keys/a?wait=true');
     await etcdctl(memberUrl, 'set', '/a', '2');
     const [event] = (await once(response, 'data')) as [Buffer];
     const savedPeers = readFileSync(join(dir, 'proxy', 'cluster'), 'utf8');
@@ -119,9 +119,9 @@ describe.runIf(missing.length === 0)('proxy in front of a real etcd', () => {
 
     const results = await Promise.all(
       [ours.url, theirs.url].map(async (url) => {
-        const put = await ask(url, '/v2/keys/r', { method: 'PUT', body: 'value=2' });
-        const head = await ask(url, '/v2/keys/r', { method: 'HEAD' });
-        const list = await ask(url, '/v2/config/local/proxy');
+        const put = await sendRequest(url, '/v2/keys/r', { method: 'PUT', body: 'value=2' });
+        const head = await sendRequest(url, '/v2/keys/r', { method: 'HEAD' });
+        const list = await sendRequest(url, '/v2/config/local/proxy');
         const get = await etcdctl(url, 'get', '/r');
         const refused = await etcdctl(url, 'set', '/r', '2');
         const { status, text, headers } = put;

@@ -6,9 +6,9 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import type { Client } from '../src/client.js';
 import { Endpoints } from '../src/endpoints.js';
 import { forward } from '../src/forward.js';
-import { MemberConnections } from '../src/member-connections.js';
+import { ConnectionPool } from '../src/member-connections.js';
 import { ProxyMetrics } from '../src/proxy-metrics.js';
-import { rawMember, until } from './support/world.js';
+import { startRawMember, waitUntil } from './support/world.js';
 
 /** Sends a request for each path within one event-loop iteration. */
 function sendBatch(url: string, paths: readonly string[], method = 'GET', headers = {}) {
@@ -18,23 +18,28 @@ function sendBatch(url: string, paths: readonly string[], method = 'GET', header
   // Advance the rotation so that `url` comes next.
   endpoints.available(0);
   const limits = { dialTimeoutMs: 0, writeTimeoutMs: 0, readTimeoutMs: 0 };
-  const members = new MemberConnections({
+  const members = new ConnectionPool({
     clock,
     dialling: { dialMap: (host) => host },
     ...limits,
   });
   onTestFinished(() => members.close());
-  const probes = { allServe: () => true, servingFirst: () => Promise.resolve([]) };
-  const dependencies = { clock, logger: silentLogger, metrics: new ProxyMetrics(), mark: 'test' };
+  const probes = { areAllServing: () => true, sortServingFirst: () => Promise.resolve([]) };
+  const dependencies = {
+    clock,
+    logger: silentLogger,
+    metrics: new ProxyMetrics(),
+    viaToken: 'test',
+  };
   const callbacks = { onFailure: () => undefined, onMissingPath: () => undefined };
   const bodies = paths.map(() => '');
   const clients = paths.map((path, i) => {
-    const client: Client & { isGone: boolean } = {
+    const client: Client & { isDisconnected: boolean } = {
       address: '',
-      isGone: false,
-      onGone: undefined,
-      breakOff: () => undefined,
-      pass: ({ body }) => (bodies[i] = (bodies[i] ?? '') + body.toString()) !== '',
+      isDisconnected: false,
+      onDisconnect: undefined,
+      abort: () => undefined,
+      write: ({ body }) => (bodies[i] = (bodies[i] ?? '') + body.toString()) !== '',
     };
     const request = { method, url: `/v2/keys/${path}`, headers, body: Buffer.alloc(0) };
     void forward({ endpoints, members, probes, ...dependencies, ...callbacks }, request, client);
@@ -48,7 +53,7 @@ const responseFor = (path: string, extraHeaders = ''): string =>
 
 /** Starts a fake member that calls `onBatch` with the key paths that arrive in each packet. */
 const startBatchMember = (onBatch: (paths: readonly string[], socket: Socket) => void) =>
-  rawMember((socket) => {
+  startRawMember((socket) => {
     socket.on('data', (bytes: Buffer) =>
       onBatch(bytes.toString().match(/(?<=keys\/)\S+/g) ?? [], socket),
     );
@@ -61,13 +66,13 @@ describe('pipelined reads', () => {
       responders.push(() => void socket.write(paths.map((path) => responseFor(path)).join('')));
     });
     const { clients, texts: bodies } = sendBatch(member.url, ['a', 'bb', 'c']);
-    await until(() => responders.length > 0);
+    await waitUntil(() => responders.length > 0);
 
     const [disconnecting] = clients;
-    if (disconnecting !== undefined) disconnecting.isGone = true;
-    disconnecting?.onGone?.();
+    if (disconnecting !== undefined) disconnecting.isDisconnected = true;
+    disconnecting?.onDisconnect?.();
     responders[0]?.();
-    await until(() => bodies[2] !== '');
+    await waitUntil(() => bodies[2] !== '');
 
     expect([bodies, responders.length]).toEqual([['', 'bb', 'c'], 1]);
   });
@@ -85,7 +90,7 @@ describe('pipelined reads', () => {
       });
 
       const { texts: bodies, available } = sendBatch(member.url, ['abc', 'b', 'c']);
-      await until(() => !bodies.includes(''));
+      await waitUntil(() => !bodies.includes(''));
 
       expect([bodies, available()[0]]).toEqual([['a', 'b', 'c'], member.url]);
     },
@@ -101,5 +106,5 @@ it.each([
 
   sendBatch(member.url, [`a${query}`, `b${query}`], method, headers);
 
-  await until(() => member.accepted() === 2);
+  await waitUntil(() => member.acceptedCount() === 2);
 });

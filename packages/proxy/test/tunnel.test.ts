@@ -5,24 +5,31 @@ import type { ClientHttp2Session } from 'node:http2';
 import type { AddressInfo, Socket } from 'node:net';
 import { TlsFiles, silentLogger, systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
-import { makeAuthority, opensslFound, refusingUrl } from '@corral/kit/testing';
+import { createTestAuthority, hasOpenssl, refusingUrl } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { Client } from './support/client.js';
-import { ask, named, proxyTo, rawMember, tempDir, until } from './support/world.js';
+import { RawClient } from './support/client.js';
+import {
+  sendRequest,
+  startNamedMember,
+  startProxyFor,
+  startRawMember,
+  makeTestDir,
+  waitUntil,
+} from './support/world.js';
 
 const preface = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n';
 
 /** Starts a fake member that sends its name and then echoes what it receives. */
 const startEchoMember = (name: string, onConnection: (socket: Socket) => void = () => undefined) =>
-  rawMember((socket) => {
+  startRawMember((socket) => {
     socket.write(`<${name}>`);
     socket.pipe(socket);
     onConnection(socket);
   });
 
 /** Connects a client and sends the HTTP/2 preface. */
-function connectHttp2Client(url: string): Client {
-  const client = new Client(url);
+function connectHttp2Client(url: string): RawClient {
+  const client = new RawClient(url);
   client.socket.write(preface);
   return client;
 }
@@ -30,13 +37,17 @@ function connectHttp2Client(url: string): Client {
 describe('HTTP/2 tunnel', () => {
   it('connects the client to a reachable member', async () => {
     const member = await startEchoMember('member');
-    const { url, proxy } = await proxyTo([await refusingUrl(), member.url, await refusingUrl()]);
+    const { url, proxy } = await startProxyFor([
+      await refusingUrl(),
+      member.url,
+      await refusingUrl(),
+    ]);
 
     for (let i = 0; i < 3; i += 1) {
       const client = connectHttp2Client(url);
-      expect(await client.heard('SM\r\n\r\n')).toBe(`<member>${preface}`);
+      expect(await client.readUntil('SM\r\n\r\n')).toBe(`<member>${preface}`);
       client.socket.write('more');
-      expect(await client.heard('more')).toBe('more');
+      expect(await client.readUntil('more')).toBe('more');
     }
 
     expect(proxy.endpoints()).toEqual([member.url]);
@@ -48,16 +59,19 @@ describe('HTTP/2 tunnel', () => {
       setTimer: (delayMs, callback, options) =>
         systemClock.setTimer(delayMs / 100, callback, options),
     };
-    const frozen = await rawMember(() => undefined);
-    const { url, proxy } = await proxyTo([frozen.url], { clock: fastClock, dialTimeoutMs: 0 });
+    const frozen = await startRawMember(() => undefined);
+    const { url, proxy } = await startProxyFor([frozen.url], {
+      clock: fastClock,
+      dialTimeoutMs: 0,
+    });
 
     for (const endpoints of [[], []]) {
       const client = connectHttp2Client(url);
-      await until(() => client.isOver);
+      await waitUntil(() => client.isClosed);
       expect(proxy.endpoints()).toEqual(endpoints);
     }
 
-    expect(frozen.accepted()).toBe(1);
+    expect(frozen.acceptedCount()).toBe(1);
   });
 
   it.each([
@@ -70,17 +84,17 @@ describe('HTTP/2 tunnel', () => {
       const members = ['a', 'b'].map((name) =>
         startEchoMember(name, (socket) => void sockets.push(socket)),
       );
-      const { url } = await proxyTo((await Promise.all(members)).map((fake) => fake.url));
+      const { url } = await startProxyFor((await Promise.all(members)).map((fake) => fake.url));
       const client = connectHttp2Client(url);
       const errors: (string | undefined)[] = [];
       client.socket.on('error', (error: NodeJS.ErrnoException) => errors.push(error.code));
-      const first = await client.heard('SM\r\n\r\n');
+      const first = await client.readUntil('SM\r\n\r\n');
 
       for (const socket of sockets) closeSocket(socket);
-      await until(() => client.isOver);
+      await waitUntil(() => client.isClosed);
 
       expect(errors).toEqual(code === undefined ? [] : [code]);
-      expect((await connectHttp2Client(url).heard('SM\r\n\r\n')).slice(0, 3)).toBe(
+      expect((await connectHttp2Client(url).readUntil('SM\r\n\r\n')).slice(0, 3)).toBe(
         first.includes('a') ? '<b>' : '<a>',
       );
     },
@@ -88,12 +102,12 @@ describe('HTTP/2 tunnel', () => {
 
   it('closes the member connection when the client disconnects', async () => {
     const member = await startEchoMember('member');
-    const { url, proxy } = await proxyTo([member.url]);
+    const { url, proxy } = await startProxyFor([member.url]);
     const client = connectHttp2Client(url);
-    await client.heard('SM\r\n\r\n');
+    await client.readUntil('SM\r\n\r\n');
 
     client.socket.destroy();
-    await until(() => member.sockets.size === 0);
+    await waitUntil(() => member.sockets.size === 0);
 
     expect(proxy.endpoints()).toEqual([member.url]);
   });
@@ -113,7 +127,7 @@ describe('HTTP/2 tunnel', () => {
       };
       writeMore();
     });
-    const { url } = await proxyTo([member.url]);
+    const { url } = await startProxyFor([member.url]);
     const { socket } = connectHttp2Client(url);
     socket.removeAllListeners('data');
     socket.pause();
@@ -136,16 +150,16 @@ describe('HTTP/2 tunnel', () => {
 
   it('rejects HTTP/2 in readonly mode, where writes cannot be detected', async () => {
     const member = await startEchoMember('member');
-    const { url } = await proxyTo([member.url], { mode: 'readonly' });
+    const { url } = await startProxyFor([member.url], { mode: 'readonly' });
 
-    expect(await connectHttp2Client(url).heard('\r\n\r\n')).toContain('HTTP/1.1 400 ');
-    expect(member.accepted()).toBe(0);
+    expect(await connectHttp2Client(url).readUntil('\r\n\r\n')).toContain('HTTP/1.1 400 ');
+    expect(member.acceptedCount()).toBe(0);
   });
 });
 
-describe.runIf(opensslFound)('HTTP/2 tunnel over TLS', () => {
+describe.runIf(hasOpenssl)('HTTP/2 tunnel over TLS', () => {
   it('forwards a request', async () => {
-    const { cert, key } = makeAuthority(tempDir()).issue('proxy');
+    const { cert, key } = createTestAuthority(makeTestDir()).issue('proxy');
     const names = { certFile: cert, keyFile: key, caFiles: [], clientCertAuth: false };
     const tls = new TlsFiles({ names, roots: () => [], clock: systemClock, logger: silentLogger });
     onTestFinished(() => tls.close());
@@ -154,7 +168,10 @@ describe.runIf(opensslFound)('HTTP/2 tunnel over TLS', () => {
     await once(server, 'listening');
     onTestFinished(() => void server.close());
     const member = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-    const { url } = await proxyTo([member], { listenClientUrls: ['https://127.0.0.1:0'], tls });
+    const { url } = await startProxyFor([member], {
+      listenClientUrls: ['https://127.0.0.1:0'],
+      tls,
+    });
 
     const session: ClientHttp2Session = connectHttp2(url, { rejectUnauthorized: false });
     onTestFinished(() => session.destroy());
@@ -181,16 +198,16 @@ it.each([
       return systemClock.setTimer(delayMs, callback, options);
     },
   };
-  const { url } = await proxyTo([(await named('{}')).url], { clock });
+  const { url } = await startProxyFor([(await startNamedMember('{}')).url], { clock });
 
-  const { text } = await ask(url, path, { method: 'POST', body: '{}' });
+  const { text } = await sendRequest(url, path, { method: 'POST', body: '{}' });
 
   expect([text, timeoutCount]).toEqual(['{}', expectedCount]);
 });
 
 describe('WebSocket tunnel', () => {
-  const requestWebSocket = (url: string, path: string): Client => {
-    const client = new Client(url);
+  const requestWebSocket = (url: string, path: string): RawClient => {
+    const client = new RawClient(url);
     const upgradeHeaders = 'Connection: keep-alive, Upgrade\r\nUpgrade: WebSocket\r\nX-Own: Ä';
     client.socket.write(`GET ${path} HTTP/1.1\r\nHost: a\r\n${upgradeHeaders}\r\n\r\n`, 'latin1');
     return client;
@@ -198,28 +215,28 @@ describe('WebSocket tunnel', () => {
 
   it('passes the handshake to a member unchanged, then tunnels frames', async () => {
     const member = await startEchoMember('member');
-    const { url } = await proxyTo([await refusingUrl(), member.url]);
+    const { url } = await startProxyFor([await refusingUrl(), member.url]);
     const client = requestWebSocket(url, '/v3/watch');
 
-    expect(await client.heard('\r\n\r\n')).toBe(
+    expect(await client.readUntil('\r\n\r\n')).toBe(
       '<member>GET /v3/watch HTTP/1.1\r\nHost: a\r\n' +
         'Connection: keep-alive, Upgrade\r\nUpgrade: WebSocket\r\nX-Own: Ä\r\n\r\n',
     );
     client.socket.write('frames');
-    expect(await client.heard('frames')).toBe('frames');
+    expect(await client.readUntil('frames')).toBe('frames');
     client.socket.destroy();
-    await until(() => member.sockets.size === 0);
+    await waitUntil(() => member.sockets.size === 0);
   });
 
   it('ignores the upgrade on other paths, and rejects it in readonly mode', async () => {
-    const member = await named('plain');
-    const { url } = await proxyTo([member.url]);
-    const readonlyProxy = await proxyTo([member.url], { mode: 'readonly' });
+    const member = await startNamedMember('plain');
+    const { url } = await startProxyFor([member.url]);
+    const readonlyProxy = await startProxyFor([member.url], { mode: 'readonly' });
 
-    expect(await requestWebSocket(url, '/v2/keys').heard('plain')).toMatch(/^HTTP\/1\.1 200 /);
-    expect(await requestWebSocket(readonlyProxy.url, '/v3/watch').heard('\r\n\r\n')).toMatch(
+    expect(await requestWebSocket(url, '/v2/keys').readUntil('plain')).toMatch(/^HTTP\/1\.1 200 /);
+    expect(await requestWebSocket(readonlyProxy.url, '/v3/watch').readUntil('\r\n\r\n')).toMatch(
       /^HTTP\/1\.1 501 /,
     );
-    expect(member.seen.map((fake) => fake.url)).toEqual(['/v2/keys']);
+    expect(member.requests.map((fake) => fake.url)).toEqual(['/v2/keys']);
   });
 });

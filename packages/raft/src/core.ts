@@ -28,7 +28,7 @@ export type FastElection = {
   attemptsLeft: number;
   readonly rank: number;
   /** The leader whose process is gone. Undefined if restored connectivity triggered the election. */
-  readonly lost: NodeId | undefined;
+  readonly lostLeader: NodeId | undefined;
   /** True if this member has voted for another candidate, which may be about to become leader. */
   awaitsWinner: boolean;
 };
@@ -54,13 +54,13 @@ export class Core {
   electionTimeout = 0;
   votes = new Map<NodeId, boolean>();
   electionRound: ElectionRound = { preVote: false, transfer: false };
-  quick: FastElection | undefined = undefined;
+  fastElection: FastElection | undefined = undefined;
   wakeToken = 0;
   /**
    * The term in which this member, as the only voter, has voted for itself and is waiting for the
    * vote to be persisted.
    */
-  soloElection: Term | undefined = undefined;
+  soloElectionTerm: Term | undefined = undefined;
   /** True if this follower has replied to an append since both its last tick and its last new connection. */
   hasReplied = false;
 
@@ -85,11 +85,11 @@ export class Core {
    * Log index of each removal that this leader has committed but not yet announced to the removed
    * member. The member is notified once it has the entry.
    */
-  readonly farewells = new Map<NodeId, Index>();
+  readonly unannouncedRemovals = new Map<NodeId, Index>();
   /** True if the next Ready must send updates to the followers. */
   broadcastDue = false;
   /** The commit index to send at the next wake-up, to any follower that has not received it by then. */
-  commitNotice: Index | undefined = undefined;
+  delayedCommitIndex: Index | undefined = undefined;
 
   // Effects to return in the next Ready.
   outbox: Message[] = [];
@@ -152,7 +152,7 @@ export class Core {
     );
   }
 
-  forgetEffects(): void {
+  clearEffects(): void {
     this.outbox = [];
     this.outboxAfterSave = [];
     this.confirmedReads = [];
@@ -175,7 +175,7 @@ export class Core {
     }
     this.role = 'follower';
     this.leader = leader;
-    if (leader !== undefined) this.quick = undefined;
+    if (leader !== undefined) this.fastElection = undefined;
     this.resetElectionTimer();
   }
 
@@ -198,11 +198,11 @@ export class Core {
   becomeLeader(): void {
     this.role = 'leader';
     this.leader = this.id;
-    this.quick = undefined;
+    this.fastElection = undefined;
     this.resetElectionTimer();
     this.leavingRound = undefined;
     this.leavingElapsed = 0;
-    this.commitNotice = undefined;
+    this.delayedCommitIndex = undefined;
     this.uncommittedBytes = 0;
     for (let i = this.applied + 1; i <= this.log.lastIndex; i += 1) {
       const entry = this.log.at(i);
@@ -283,10 +283,10 @@ export class Core {
    * until the commit is durable on this leader. Otherwise the leader could restart as one of two
    * voters and wait forever for the other.
    */
-  sayFarewell(to: NodeId, match: Index): void {
-    const removalIndex = this.farewells.get(to);
+  announceRemoval(to: NodeId, match: Index): void {
+    const removalIndex = this.unannouncedRemovals.get(to);
     if (removalIndex === undefined || match < removalIndex || to === this.id) return;
-    this.farewells.delete(to);
+    this.unannouncedRemovals.delete(to);
     const commit = Math.min(this.commit, match);
     const { id: from, term } = this;
     this.sendAfterSave({ kind: 'heartbeat', from, to, term, commit, readRound: 0 });
@@ -318,8 +318,8 @@ export class Core {
       this.voters.delete(node);
       this.learners.delete(node);
       if (!isLeader) return;
-      this.farewells.set(node, index);
-      this.sayFarewell(node, this.progress.get(node)?.match ?? 0);
+      this.unannouncedRemovals.set(node, index);
+      this.announceRemoval(node, this.progress.get(node)?.match ?? 0);
       this.progress.delete(node);
       if (node === this.transferee) this.transferee = undefined;
       if (node === this.id) this.leaving = true;

@@ -39,7 +39,8 @@ export function onVoteRequest(core: Core, message: VoteRequest): void {
   // Otherwise a vote request delayed by the sender's disk could depose the winner right after the
   // election.
   const isVoteInProgress =
-    core.quick !== undefined && (core.role === 'candidate' || core.quick.awaitsWinner);
+    core.fastElection !== undefined &&
+    (core.role === 'candidate' || core.fastElection.awaitsWinner);
   const canVote =
     core.vote === message.from ||
     (core.vote === undefined && core.leader === undefined) ||
@@ -49,8 +50,8 @@ export function onVoteRequest(core: Core, message: VoteRequest): void {
     core.vote = message.from;
     core.resetElectionTimer();
     // Give the candidate time to win before retrying the fast election.
-    if (core.quick !== undefined) {
-      core.quick.awaitsWinner = true;
+    if (core.fastElection !== undefined) {
+      core.fastElection.awaitsWinner = true;
       scheduleFastElection(core, fastElectionRetryMs);
     }
   }
@@ -92,7 +93,7 @@ export function onTimeoutNow(core: Core, message: TimeoutNow): void {
  * was refused. Ends the leader lease and schedules a pre-vote. The delay depends on this member's
  * rank, so the first candidate runs unopposed.
  */
-export function leaderLost(core: Core, leader: NodeId): void {
+export function onLeaderLost(core: Core, leader: NodeId): void {
   if (core.leader !== leader || core.role === 'leader' || core.config.quickAttempts === 0) return;
   core.leader = undefined;
   if (core.isVoter) startFastElection(core, leader);
@@ -106,16 +107,17 @@ export function leaderLost(core: Core, leader: NodeId): void {
 export function onReachable(core: Core, node: NodeId): void {
   const isPreVoteStalled = core.role === 'preCandidate' && core.electionElapsed > 0;
   if (!isPreVoteStalled || core.config.quickAttempts === 0) sendVoteRequest(core, node);
-  else if (core.quick === undefined && core.voters.has(node)) startFastElection(core, undefined);
+  else if (core.fastElection === undefined && core.voters.has(node))
+    startFastElection(core, undefined);
 }
 
 function startFastElection(core: Core, lostLeader: NodeId | undefined): void {
   const remainingVoters = [...core.voters].filter((voter) => voter !== lostLeader).sort();
   const rank = Math.max(0, remainingVoters.indexOf(core.id));
-  core.quick = {
+  core.fastElection = {
     attemptsLeft: core.config.quickAttempts,
     rank,
-    lost: lostLeader,
+    lostLeader,
     awaitsWinner: false,
   };
   scheduleFastElection(core, 0);
@@ -123,10 +125,10 @@ function startFastElection(core: Core, lostLeader: NodeId | undefined): void {
 
 /** Starts the next attempt of a fast election when its timer fires. */
 export function onWake(core: Core, token: number): void {
-  const { quick: fastElection } = core;
+  const { fastElection } = core;
   if (token !== core.wakeToken || fastElection === undefined) return;
   if (fastElection.attemptsLeft <= 0) {
-    core.quick = undefined;
+    core.fastElection = undefined;
     return;
   }
   fastElection.attemptsLeft -= 1;
@@ -138,7 +140,7 @@ export function onWake(core: Core, token: number): void {
 
 function scheduleFastElection(core: Core, extraMs: number): void {
   const { quickRankMs, quickJitterMs, random } = core.config;
-  const rank = core.quick?.rank ?? 0;
+  const rank = core.fastElection?.rank ?? 0;
   core.requestWake(extraMs + rank * quickRankMs + random.next() * quickJitterMs);
 }
 
@@ -171,16 +173,16 @@ function sendVoteRequest(core: Core, to: NodeId): void {
  * for the disk again.
  */
 function isAwaitingSoloVoteSave(core: Core): boolean {
-  return core.role === 'candidate' && core.soloElection === core.term;
+  return core.role === 'candidate' && core.soloElectionTerm === core.term;
 }
 
 function countVotes(core: Core): void {
-  const { quick: fastElection, voters, votes } = core;
+  const { fastElection, voters, votes } = core;
   // After one rejection, count the lost leader's missing vote as a rejection too. Otherwise two
   // candidates in the same term would block each other. Until then, the lost leader may come back
   // and grant its vote.
   const hasRejection = [...votes.values()].includes(false);
-  const lostLeader = hasRejection ? fastElection?.lost : undefined;
+  const lostLeader = hasRejection ? fastElection?.lostLeader : undefined;
   const assumeRejection = lostLeader !== undefined && !votes.has(lostLeader);
   const result = tallyVotes(
     voters,
@@ -199,6 +201,6 @@ function countVotes(core: Core): void {
     core.becomeLeader();
   } else if (core.role === 'candidate') {
     // A single voter's own vote is a majority, but it counts only once it is durable.
-    core.soloElection = core.term;
+    core.soloElectionTerm = core.term;
   }
 }

@@ -26,10 +26,10 @@ export type {
 export type {
   FailedRead,
   ProgressStatus,
-  Proposed,
+  AcceptedProposal,
   ReadState,
   Ready,
-  Refusal,
+  Rejection,
   Role,
   SoftState,
   Status,
@@ -41,3 +41,11 @@ export type { RaftConfig, RandomSource } from './config.js';
 // Errors
 export { RaftError } from './errors.js';
 export type { RaftErrorCode } from './errors.js';
+
+// Deprecated aliases for names that earlier releases exported.
+export type {
+  /** @deprecated Use `AcceptedProposal`. */
+  AcceptedProposal as Proposed,
+  /** @deprecated Use `Rejection`. */
+  Rejection as Refusal,
+} from './ready.js';

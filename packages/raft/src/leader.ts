@@ -11,10 +11,14 @@ import type {
   Term,
 } from './messages.js';
 import type { Progress } from './progress.js';
-import { majorityIndex, majorityOf } from './quorum.js';
-import type { Proposed, Refusal } from './ready.js';
+import { majorityIndex, quorumSize } from './quorum.js';
+import type { AcceptedProposal, Rejection } from './ready.js';
 
-export function propose(core: Core, data: Uint8Array, requester?: NodeId): Proposed | Refusal {
+export function propose(
+  core: Core,
+  data: Uint8Array,
+  requester?: NodeId,
+): AcceptedProposal | Rejection {
   const reason = checkProposal(core, data.length);
   if (reason !== undefined) return reject(core, reason);
   const { index, term } = core.append('command', data, undefined);
@@ -28,7 +32,10 @@ export function propose(core: Core, data: Uint8Array, requester?: NodeId): Propo
  * before an entry of the current term is committed. Otherwise leaders of two terms could each
  * append a change, with majorities that do not overlap.
  */
-export function proposeMembership(core: Core, change: MembershipChange): Proposed | Refusal {
+export function proposeMembership(
+  core: Core,
+  change: MembershipChange,
+): AcceptedProposal | Rejection {
   const reason = checkProposal(core, 64 + change.context.length);
   if (reason !== undefined) return reject(core, reason);
   if (core.pendingChange !== undefined) return reject(core, 'change-pending');
@@ -49,10 +56,10 @@ export function requestRead(
   core: Core,
   id: number,
   requester?: NodeId,
-): { readonly ok: true } | Refusal {
+): { readonly ok: true } | Rejection {
   if (core.role !== 'leader' || core.leaving) return reject(core, 'not-leader');
   // The commit index may be stale until an entry of the current term is committed (6.4).
-  if (core.log.term(core.commit) !== core.term) core.reads.addEarly(id);
+  if (core.log.term(core.commit) !== core.term) core.reads.postpone(id);
   else if (isConfirmedByRequester(core, requester))
     core.confirmedReads.push({ id, index: core.commit });
   else core.reads.add(id);
@@ -71,7 +78,7 @@ function isConfirmedByRequester(core: Core, requester: NodeId | undefined): bool
   return isMajority(core, new Set([core.id, requester]));
 }
 
-export function transferLeadership(core: Core, to: NodeId): { readonly ok: true } | Refusal {
+export function transferLeadership(core: Core, to: NodeId): { readonly ok: true } | Rejection {
   if (core.role !== 'leader') return reject(core, 'not-leader');
   const progress = core.progress.get(to);
   if (progress === undefined || !core.voters.has(to)) return reject(core, 'not-a-voter');
@@ -110,7 +117,7 @@ export function tickLeader(core: Core): void {
 }
 
 /** Sends a heartbeat to a member that has just connected, so that it learns of the leader before the next tick. */
-export function greet(core: Core, node: NodeId): void {
+export function onReachable(core: Core, node: NodeId): void {
   const progress = core.progress.get(node);
   if (progress !== undefined) sendHeartbeat(core, node, progress);
 }
@@ -118,20 +125,20 @@ export function greet(core: Core, node: NodeId): void {
 export function onAppendReply(core: Core, message: AppendReply): void {
   const progress = core.progress.get(message.from);
   if (progress === undefined) {
-    if (message.accepted) core.sayFarewell(message.from, message.index);
+    if (message.accepted) core.announceRemoval(message.from, message.index);
     return;
   }
   progress.recentlyActive = true;
   if (!message.accepted) {
     const nextProbe = core.log.lastIndexWithTermAtMost(message.hintIndex, message.hintTerm);
-    if (progress.refused(message.index, nextProbe)) core.broadcastDue = true;
+    if (progress.onRejected(message.index, nextProbe)) core.broadcastDue = true;
     return;
   }
   if (message.index > core.log.lastIndex) {
     core.dropped += 1;
     return;
   }
-  if (progress.accepted(message.index)) maybeCommit(core);
+  if (progress.onAccepted(message.index)) maybeCommit(core);
   if (needsUpdate(core, progress)) core.broadcastDue = true;
   if (core.transferee === message.from && progress.match === core.log.lastIndex) {
     sendTimeoutNow(core, message.from);
@@ -141,7 +148,7 @@ export function onAppendReply(core: Core, message: AppendReply): void {
 export function onHeartbeatReply(core: Core, message: HeartbeatReply): void {
   const progress = core.progress.get(message.from);
   if (progress === undefined) return;
-  progress.heardFrom();
+  progress.onHeartbeatReply();
   // The follower is alive but lagging, so an append may have been lost. Probe for its position.
   if (progress.match < core.log.lastIndex) {
     core.broadcastDue = true;
@@ -175,7 +182,7 @@ export function maybeCommit(core: Core): void {
   const index = majorityIndex(matches);
   if (index <= core.commit || core.log.term(index) !== core.term) return;
   core.advanceCommit(index);
-  core.reads.termCommitted();
+  core.reads.releasePostponed();
 }
 
 /** Queues all pending messages for the followers. Called once per Ready, so that changes are batched. */
@@ -205,8 +212,8 @@ function replicate(core: Core, to: NodeId, progress: Progress): void {
   if (!isCommitUnsent(core, progress)) return;
   if (isCommitUrgent(core, progress)) {
     sendHeartbeat(core, to, progress);
-  } else if (core.commitNotice === undefined) {
-    core.commitNotice = core.commit;
+  } else if (core.delayedCommitIndex === undefined) {
+    core.delayedCommitIndex = core.commit;
     core.requestWake(core.config.commitDelayMs);
   }
 }
@@ -219,7 +226,7 @@ function needsUpdate(core: Core, progress: Progress): boolean {
   if (progress.next <= core.log.lastIndex) return true;
   return (
     isCommitUnsent(core, progress) &&
-    (core.commitNotice === undefined || isCommitUrgent(core, progress))
+    (core.delayedCommitIndex === undefined || isCommitUrgent(core, progress))
   );
 }
 
@@ -229,14 +236,14 @@ function isCommitUnsent(core: Core, progress: Progress): boolean {
 
 /** True if the commit index must be sent now, without waiting for an append to carry it. */
 function isCommitUrgent(core: Core, progress: Progress): boolean {
-  return core.config.commitDelayMs === 0 || progress.commitSent < progress.awaits;
+  return core.config.commitDelayMs === 0 || progress.commitSent < progress.awaitedIndex;
 }
 
 /** Sends the delayed commit index to every follower that has not received it with an append in the meantime. */
 export function onWake(core: Core, token: number): void {
-  const { commitNotice: delayedCommitIndex } = core;
+  const { delayedCommitIndex } = core;
   if (token !== core.wakeToken || delayedCommitIndex === undefined) return;
-  core.commitNotice = undefined;
+  core.delayedCommitIndex = undefined;
   for (const [to, progress] of core.progress) {
     if (progress.commitSent < Math.min(delayedCommitIndex, progress.match)) {
       sendHeartbeat(core, to, progress);
@@ -261,11 +268,11 @@ function sendAppend(
   core.send({ kind: 'append', from, to, term, prevIndex, prevTerm, entries, commit });
   const last = entries.at(-1);
   if (last === undefined) {
-    progress.probed();
+    progress.onProbeSent();
     return;
   }
   progress.commitSent = commit;
-  progress.sent(
+  progress.onEntriesSent(
     last.index,
     entries.reduce((sum, entry) => sum + entryBytes(entry), 0),
   );
@@ -275,7 +282,7 @@ function sendSnapshot(core: Core, to: NodeId, progress: Progress): void {
   const meta = core.log.snapshot;
   // Do not send a snapshot to a member that appears to be down.
   if (meta === undefined || !progress.recentlyActive) return;
-  progress.snapshotSent(meta.index);
+  progress.onSnapshotSent(meta.index);
   core.send({ kind: 'snapshot', from: core.id, to, term: core.term, meta });
 }
 
@@ -288,7 +295,7 @@ function sendHeartbeat(core: Core, to: NodeId, progress: Progress): void {
 }
 
 function openReadRound(core: Core): number {
-  const round = core.reads.openNext(core.commit, core.id);
+  const round = core.reads.startRound(core.commit, core.id);
   for (const [to, progress] of core.progress) sendHeartbeat(core, to, progress);
   return round;
 }
@@ -300,10 +307,10 @@ function sendTimeoutNow(core: Core, to: NodeId): void {
 /** Records that a client of member `node` is waiting for the entries up to `index` to be committed. */
 function markClientWaiting(core: Core, node: NodeId, index: Index): void {
   const progress = core.progress.get(node);
-  if (progress !== undefined) progress.awaits = Math.max(progress.awaits, index);
+  if (progress !== undefined) progress.awaitedIndex = Math.max(progress.awaitedIndex, index);
 }
 
-function checkProposal(core: Core, bytes: number): Refusal['reason'] | undefined {
+function checkProposal(core: Core, bytes: number): Rejection['reason'] | undefined {
   if (core.role !== 'leader' || core.leaving) return 'not-leader';
   if (core.transferee !== undefined || isBeingRemoved(core)) return 'transferring';
   const { maxUncommittedBytes } = core.config;
@@ -336,7 +343,7 @@ export function isLeaving(core: Core, node: NodeId): boolean {
   return !isMember || getPendingRemoval(core) === node;
 }
 
-function reject(core: Core, reason: Refusal['reason']): Refusal {
+function reject(core: Core, reason: Rejection['reason']): Rejection {
   return { ok: false, reason, leader: core.leader };
 }
 
@@ -352,7 +359,7 @@ function quorumIsActive(core: Core): boolean {
 function isMajority(core: Core, ids: ReadonlySet<NodeId>): boolean {
   let count = 0;
   for (const id of ids) if (core.voters.has(id)) count += 1;
-  return count >= majorityOf(core.voters.size);
+  return count >= quorumSize(core.voters.size);
 }
 
 function isSoleVoter(core: Core): boolean {

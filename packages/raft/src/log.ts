@@ -49,7 +49,7 @@ export class Log {
     return this.#stableIndex;
   }
 
-  get handedIndex(): Index {
+  get submittedIndex(): Index {
     return this.#submittedIndex;
   }
 
@@ -106,7 +106,7 @@ export class Log {
   }
 
   /** Returns the entries not yet passed to the host to persist, and marks them as submitted. */
-  takeUnhanded(): readonly Entry[] {
+  takeUnsubmitted(): readonly Entry[] {
     const entries = this.#entries.slice(this.#submittedIndex - this.#baseIndex);
     this.#submittedIndex = this.lastIndex;
     return entries;

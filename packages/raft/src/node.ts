@@ -19,7 +19,7 @@ import type {
   Term,
 } from './messages.js';
 import { isWellFormed } from './message-check.js';
-import type { Proposed, Ready, Refusal, Role, SoftState, Status } from './ready.js';
+import type { AcceptedProposal, Ready, Rejection, Role, SoftState, Status } from './ready.js';
 
 /** Tracks what a Ready asked the host to persist, until it is durable. */
 type UnsavedReady = {
@@ -121,12 +121,12 @@ export class RaftNode {
    * Appends a command to the log. Rejected unless this member is the leader. `requester` is the
    * peer whose client is waiting for the result.
    */
-  propose(data: Uint8Array, requester?: NodeId): Proposed | Refusal {
+  propose(data: Uint8Array, requester?: NodeId): AcceptedProposal | Rejection {
     return leadership.propose(this.#core, data, requester);
   }
 
   /** Proposes a single membership change, which takes effect when it is committed. */
-  proposeMembership(change: MembershipChange): Proposed | Refusal {
+  proposeMembership(change: MembershipChange): AcceptedProposal | Rejection {
     return leadership.proposeMembership(this.#core, change);
   }
 
@@ -140,12 +140,12 @@ export class RaftNode {
    * `requester` is the peer that is waiting for the read. With `askerConfirms`, that peer must have
    * considered this member its leader after the read started.
    */
-  requestRead(id: number, requester?: NodeId): { readonly ok: true } | Refusal {
+  requestRead(id: number, requester?: NodeId): { readonly ok: true } | Rejection {
     return leadership.requestRead(this.#core, id, requester);
   }
 
   /** Transfers leadership to `to` once it has caught up. The transfer is abandoned after one election timeout. */
-  transferLeadership(to: NodeId): { readonly ok: true } | Refusal {
+  transferLeadership(to: NodeId): { readonly ok: true } | Rejection {
     return leadership.transferLeadership(this.#core, to);
   }
 
@@ -159,7 +159,7 @@ export class RaftNode {
    * was refused.
    */
   leaderLost(leader: NodeId): void {
-    election.leaderLost(this.#core, leader);
+    election.onLeaderLost(this.#core, leader);
   }
 
   /** Called when the timer requested by `Ready.wake` fires. Stale tokens are ignored. */
@@ -173,18 +173,18 @@ export class RaftNode {
     // The leader's first heartbeat on a new connection needs a reply, even if it only advances the
     // commit index.
     this.#core.hasReplied = false;
-    if (this.#core.role === 'leader') leadership.greet(this.#core, node);
+    if (this.#core.role === 'leader') leadership.onReachable(this.#core, node);
     else election.onReachable(this.#core, node);
   }
 
   /** Reports that the connection to `node` was lost. The leader probes it before sending more entries. */
   reportUnreachable(node: NodeId): void {
-    this.#core.progress.get(node)?.unreachable();
+    this.#core.progress.get(node)?.onUnreachable();
   }
 
   /** Reports whether a snapshot was delivered to `node`. */
   reportSnapshot(node: NodeId, succeeded: boolean): void {
-    this.#core.progress.get(node)?.snapshotEnded(succeeded);
+    this.#core.progress.get(node)?.onSnapshotFinished(succeeded);
   }
 
   /**
@@ -220,7 +220,7 @@ export class RaftNode {
     if (core.broadcastDue) leadership.broadcast(core);
     this.#readyNumber += 1;
     const number = this.#readyNumber;
-    const entries = core.log.takeUnhanded();
+    const entries = core.log.takeUnsubmitted();
     this.#discardReplacedEntries(entries[0]?.index);
     const snapshot = core.snapshotToInstall;
     const termOrVoteChanged =
@@ -253,7 +253,7 @@ export class RaftNode {
       wake: core.wake,
       mustSync,
     };
-    core.forgetEffects();
+    core.clearEffects();
     return ready;
   }
 
@@ -267,7 +267,7 @@ export class RaftNode {
       core.log.markStable(index);
       core.unsavedChanges = core.unsavedChanges.filter((change) => change > commit);
       // Any state that a single voter saves in the term of its candidacy includes its own vote.
-      const hasVoted = core.soloElection === term && term === core.term;
+      const hasVoted = core.soloElectionTerm === term && term === core.term;
       if (hasVoted && core.role === 'candidate') core.becomeLeader();
     }
     if (core.role === 'leader') leadership.maybeCommit(core);

@@ -20,7 +20,7 @@ export class Progress {
   /** The last commit index sent to the follower. */
   commitSent: Index = 0;
   /** A client of the follower is waiting for the entries up to this index to be committed. */
-  awaits: Index = 0;
+  awaitedIndex: Index = 0;
   #probeSent = false;
   /** Index of the last snapshot sent. */
   #pendingSnapshot: Index = 0;
@@ -51,7 +51,7 @@ export class Progress {
   }
 
   /** Records that entries up to `lastIndex` were sent. */
-  sent(lastIndex: Index, bytes: number): void {
+  onEntriesSent(lastIndex: Index, bytes: number): void {
     if (this.state === 'probe') {
       this.#probeSent = true;
       return;
@@ -62,12 +62,12 @@ export class Progress {
   }
 
   /** Records that an empty append was sent. In the probe state, sending pauses until the reply arrives. */
-  probed(): void {
+  onProbeSent(): void {
     this.#probeSent = true;
   }
 
   /** Records an acknowledgment up to `index`. Returns true if `match` advanced. */
-  accepted(index: Index): boolean {
+  onAccepted(index: Index): boolean {
     const advanced = index > this.match;
     if (advanced) this.match = index;
     this.next = Math.max(this.next, index + 1);
@@ -78,7 +78,7 @@ export class Progress {
   }
 
   /** Records a rejection at `index`, with `nextProbe` as the hint. Returns false if the rejection is stale. */
-  refused(index: Index, nextProbe: Index): boolean {
+  onRejected(index: Index, nextProbe: Index): boolean {
     if (this.state === 'snapshot') return false;
     const isStale = this.state === 'replicate' ? index <= this.match : index !== this.next - 1;
     if (isStale) return false;
@@ -88,13 +88,13 @@ export class Progress {
   }
 
   /** A heartbeat reply resumes a paused probe, or frees one slot in a full window. */
-  heardFrom(): void {
+  onHeartbeatReply(): void {
     this.recentlyActive = true;
     this.#probeSent = false;
     if (this.paused) this.#freeOldestInflight();
   }
 
-  snapshotSent(index: Index): void {
+  onSnapshotSent(index: Index): void {
     this.#become('snapshot');
     this.#pendingSnapshot = index;
   }
@@ -103,7 +103,7 @@ export class Progress {
    * Records the result of a snapshot transfer. `match` advances only when the follower itself
    * acknowledges the snapshot.
    */
-  snapshotEnded(succeeded: boolean): void {
+  onSnapshotFinished(succeeded: boolean): void {
     if (this.state !== 'snapshot') return;
     this.#become('probe');
     if (succeeded) this.next = this.#pendingSnapshot + 1;
@@ -113,7 +113,7 @@ export class Progress {
   }
 
   /** Falls back to probing, because messages in flight may have been lost with the connection. */
-  unreachable(): void {
+  onUnreachable(): void {
     if (this.state === 'replicate') this.#become('probe');
   }
 

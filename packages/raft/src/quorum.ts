@@ -1,7 +1,7 @@
 // Quorum arithmetic: pure functions over small arrays.
 
 /** The quorum size: the smallest number greater than half of `size`. */
-export function majorityOf(size: number): number {
+export function quorumSize(size: number): number {
   return Math.floor(size / 2) + 1;
 }
 
@@ -9,7 +9,7 @@ export function majorityOf(size: number): number {
 export function majorityIndex(matches: readonly number[]): number {
   if (matches.length === 0) return 0;
   const sorted = [...matches].sort((a, b) => b - a);
-  return sorted[majorityOf(sorted.length) - 1] ?? 0;
+  return sorted[quorumSize(sorted.length) - 1] ?? 0;
 }
 
 export type VoteResult = 'won' | 'lost' | 'open';
@@ -25,7 +25,7 @@ export function tallyVotes<Id>(voters: Iterable<Id>, votes: ReadonlyMap<Id, bool
     if (vote === true) granted += 1;
     else if (vote === false) rejected += 1;
   }
-  const needed = majorityOf(size);
+  const needed = quorumSize(size);
   if (size > 0 && granted >= needed) return 'won';
   return size - rejected < needed ? 'lost' : 'open';
 }

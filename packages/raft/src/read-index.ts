@@ -33,7 +33,7 @@ export class ReadIndex {
     return this.#waiting.length > 0;
   }
 
-  addEarly(id: number): void {
+  postpone(id: number): void {
     this.#postponed.push(id);
   }
 
@@ -42,14 +42,14 @@ export class ReadIndex {
   }
 
   /** Called once an entry of the leader's term is committed. Postponed reads can then join a round. */
-  termCommitted(): void {
+  releasePostponed(): void {
     if (this.#postponed.length === 0) return;
     this.#waiting.push(...this.#postponed);
     this.#postponed = [];
   }
 
   /** Starts a round for all waiting reads and returns its number. */
-  openNext(commit: Index, self: NodeId): number {
+  startRound(commit: Index, self: NodeId): number {
     this.#lastRound += 1;
     const number = this.#lastRound;
     const acknowledged = new Set([self]);

@@ -57,7 +57,7 @@ export type SoftState = {
 };
 
 /** The rejection of a proposal, read or leadership transfer. The node's state is unchanged. */
-export type Refusal = {
+export type Rejection = {
   readonly ok: false;
   readonly reason:
     | 'not-leader'
@@ -72,7 +72,7 @@ export type Refusal = {
   readonly leader: NodeId | undefined;
 };
 
-export type Proposed = { readonly ok: true; readonly index: Index; readonly term: Term };
+export type AcceptedProposal = { readonly ok: true; readonly index: Index; readonly term: Term };
 
 /** The leader's view of one follower's replication progress. */
 export type ProgressStatus = {

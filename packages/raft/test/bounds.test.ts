@@ -3,17 +3,17 @@ import { describe, expect, it } from 'vitest';
 import { RaftNode, defaultConfig, validateConfig } from '../src/index.js';
 import type { Message, RaftConfig, RaftError } from '../src/index.js';
 import {
-  Bench,
-  accept,
+  Harness,
+  appendAck,
   append,
-  askVote,
+  voteRequest,
   entry,
-  grant,
+  voteReply,
   heartbeat,
   heartbeatReply,
-  ofKind,
-  preGrant,
-  settledLeader,
+  filterByKind,
+  preVoteReply,
+  createStableLeader,
 } from './support/bench.js';
 
 describe('fast failover', () => {
@@ -21,24 +21,24 @@ describe('fast failover', () => {
 
   it("staggers the followers' wake-ups by rank when the leader is lost", () => {
     const delays = ['a', 'b', 'd'].map((id) => {
-      const harness = new Bench({
+      const harness = new Harness({
         voters: ['a', 'b', 'c', 'd'],
         config: { id, random, quickRankMs: 15, quickJitterMs: 2 },
       });
       harness.core.step({ ...heartbeat('c', 1), to: id });
-      harness.settle();
+      harness.drain();
       harness.core.leaderLost('c');
-      return harness.take().wake?.afterMs;
+      return harness.takeReady().wake?.afterMs;
     });
 
     expect(delays).toEqual([1, 16, 31]);
   });
 
   it('starts a pre-vote on wake-up, unless the token is stale or a leader has appeared', () => {
-    const harness = new Bench({ term: 1, config: { preVote: true } });
+    const harness = new Harness({ term: 1, config: { preVote: true } });
     harness.step(heartbeat('b', 1));
     harness.core.leaderLost('b');
-    const firstWake = harness.take().wake!;
+    const firstWake = harness.takeReady().wake!;
     harness.core.wake(firstWake.token + 1);
     const afterStaleToken = harness.core.role;
 
@@ -46,7 +46,7 @@ describe('fast failover', () => {
     harness.core.wake(firstWake.token);
     const afterLeader = harness.core.role;
     harness.core.leaderLost('b');
-    harness.core.wake(harness.take().wake!.token);
+    harness.core.wake(harness.takeReady().wake!.token);
 
     expect([afterStaleToken, afterLeader, harness.core.role]).toEqual([
       'follower',
@@ -56,26 +56,26 @@ describe('fast failover', () => {
   });
 
   it('ends the lease only when the current leader is reported lost', () => {
-    const harness = new Bench({ term: 1 });
+    const harness = new Harness({ term: 1 });
     harness.step(heartbeat('b', 1));
-    const before = harness.step(askVote('c', 2, [0, 0]));
+    const before = harness.step(voteRequest('c', 2, [0, 0]));
 
     harness.core.leaderLost('c');
-    const afterWrongLeader = harness.step(askVote('c', 2, [0, 0]));
+    const afterWrongLeader = harness.step(voteRequest('c', 2, [0, 0]));
     harness.core.leaderLost('b');
-    const after = harness.step(askVote('c', 2, [0, 0]));
+    const after = harness.step(voteRequest('c', 2, [0, 0]));
 
     expect([before, afterWrongLeader]).toEqual([[], []]);
     expect(after).toMatchObject([{ granted: true, term: 2 }]);
   });
 
   it('limits the number of fast election attempts', () => {
-    const harness = new Bench({ term: 1, config: { preVote: true, quickAttempts: 3 } });
+    const harness = new Harness({ term: 1, config: { preVote: true, quickAttempts: 3 } });
     harness.step(heartbeat('b', 1));
     harness.core.leaderLost('b');
     let rounds = 0;
 
-    for (let wake = harness.take().wake; wake !== undefined; wake = harness.take().wake) {
+    for (let wake = harness.takeReady().wake; wake !== undefined; wake = harness.takeReady().wake) {
       harness.core.wake(wake.token);
       if (harness.core.hasReady()) rounds += 1;
     }
@@ -84,54 +84,54 @@ describe('fast failover', () => {
   });
 
   it('ignores a lost leader and restored connections when quickAttempts is 0', () => {
-    const harness = new Bench({ term: 1, config: { preVote: true, quickAttempts: 0 } });
+    const harness = new Harness({ term: 1, config: { preVote: true, quickAttempts: 0 } });
     harness.step(heartbeat('b', 1));
 
     harness.core.leaderLost('b');
     const afterLoss = [harness.core.leader, harness.core.hasReady()];
     harness.campaign();
     harness.core.tick();
-    harness.settle();
+    harness.drain();
     harness.core.reportReachable('b');
 
     expect(afterLoss).toEqual(['b', false]);
-    expect(harness.take().wake).toBeUndefined();
+    expect(harness.takeReady().wake).toBeUndefined();
   });
 
   it("retries a split vote without waiting for the lost leader's vote", () => {
-    const harness = new Bench({ term: 1 });
+    const harness = new Harness({ term: 1 });
     harness.step(heartbeat('b', 1));
     harness.core.leaderLost('b');
     const fireWake = (): void => {
-      const { wake } = harness.take();
+      const { wake } = harness.takeReady();
       if (wake === undefined) throw new Error('no wake-up was requested');
       harness.core.wake(wake.token);
     };
 
     fireWake();
     const before = [harness.core.role, harness.core.term];
-    const { token = 0 } = harness.take().wake ?? {};
-    harness.step(grant('c', 2, false));
+    const { token = 0 } = harness.takeReady().wake ?? {};
+    harness.step(voteReply('c', 2, false));
     harness.core.wake(token);
 
     expect([before, harness.core.term]).toEqual([['candidate', 2], 3]);
   });
 
   it('counts the vote of the lost leader if it comes back in a two-voter cluster', () => {
-    const harness = new Bench({ term: 1, voters: ['a', 'b'], config: { preVote: true } });
+    const harness = new Harness({ term: 1, voters: ['a', 'b'], config: { preVote: true } });
     harness.step(heartbeat('b', 1));
     harness.core.leaderLost('b');
-    harness.core.wake(harness.take().wake!.token);
-    harness.settle();
+    harness.core.wake(harness.takeReady().wake!.token);
+    harness.drain();
 
-    harness.step(preGrant('b', 2));
-    harness.step(grant('b', 2));
+    harness.step(preVoteReply('b', 2));
+    harness.step(voteReply('b', 2));
 
     expect(harness.core.role).toBe('leader');
   });
 
   it('recovers from a false report of a lost leader on the next heartbeat', () => {
-    const harness = new Bench({ term: 1 });
+    const harness = new Harness({ term: 1 });
     harness.step(heartbeat('b', 1));
     harness.core.leaderLost('b');
 
@@ -145,41 +145,43 @@ describe('flow control', () => {
   const payload = new Uint8Array(100);
 
   it('limits the messages in flight to a follower', () => {
-    const harness = settledLeader({ config: { maxInflightMessages: 3, maxAppendBytes: 1 } });
+    const harness = createStableLeader({ config: { maxInflightMessages: 3, maxAppendBytes: 1 } });
     for (let i = 0; i < 10; i += 1) harness.core.propose(payload);
 
-    const sent = ofKind(harness.settle(), 'append').filter(({ to }) => to === 'b');
-    const afterAck = ofKind(harness.acknowledge('b', 3), 'append').filter(({ to }) => to === 'b');
+    const sent = filterByKind(harness.drain(), 'append').filter(({ to }) => to === 'b');
+    const afterAck = filterByKind(harness.acknowledge('b', 3), 'append').filter(
+      ({ to }) => to === 'b',
+    );
 
     expect(sent.map(({ entries }) => entries.map(({ index }) => index))).toEqual([[2], [3], [4]]);
     expect(afterAck.map(({ prevIndex }) => prevIndex)).toEqual([4, 5]);
   });
 
   it('limits the bytes in flight to a follower', () => {
-    const harness = settledLeader({ config: { maxInflightBytes: 250, maxAppendBytes: 1 } });
+    const harness = createStableLeader({ config: { maxInflightBytes: 250, maxAppendBytes: 1 } });
     for (let i = 0; i < 10; i += 1) harness.core.propose(payload);
 
-    const sent = ofKind(harness.settle(), 'append').filter(({ to }) => to === 'b');
+    const sent = filterByKind(harness.drain(), 'append').filter(({ to }) => to === 'b');
 
     expect(sent.length).toBe(3);
   });
 
   it('limits the size of an append, but always sends at least one entry', () => {
-    const harness = settledLeader({ config: { maxAppendBytes: 250 } });
+    const harness = createStableLeader({ config: { maxAppendBytes: 250 } });
     for (let i = 0; i < 4; i += 1) harness.core.propose(payload);
     harness.core.propose(new Uint8Array(999));
 
-    const sent = ofKind(harness.settle(), 'append').filter(({ to }) => to === 'b');
+    const sent = filterByKind(harness.drain(), 'append').filter(({ to }) => to === 'b');
 
     expect(sent.map(({ entries }) => entries.length)).toEqual([2, 2, 1]);
   });
 
   it('probes a follower again only after it replies to a heartbeat', () => {
-    const harness = new Bench();
-    harness.lead('b');
+    const harness = new Harness();
+    harness.becomeLeader('b');
     harness.core.propose(payload);
     const countAppendsToC = () =>
-      ofKind(harness.settle(), 'append').filter(({ to }) => to === 'c').length;
+      filterByKind(harness.drain(), 'append').filter(({ to }) => to === 'c').length;
     countAppendsToC();
     harness.core.tick();
     const beforeReply = countAppendsToC();
@@ -190,10 +192,10 @@ describe('flow control', () => {
   });
 
   it('rejects proposals over the uncommitted bytes limit until some entries commit', () => {
-    const harness = new Bench({ config: { maxUncommittedBytes: 300 } });
-    harness.lead('b');
+    const harness = new Harness({ config: { maxUncommittedBytes: 300 } });
+    harness.becomeLeader('b');
     const results = [1, 2, 3].map(() => harness.core.propose(payload).ok);
-    harness.settle();
+    harness.drain();
 
     harness.acknowledge('b', 3);
 
@@ -202,19 +204,19 @@ describe('flow control', () => {
   });
 
   it('accepts a single proposal that exceeds the limit', () => {
-    const harness = settledLeader({ config: { maxUncommittedBytes: 10 } });
+    const harness = createStableLeader({ config: { maxUncommittedBytes: 10 } });
 
     expect(harness.core.propose(payload).ok).toBe(true);
   });
 
   it('counts entries from an earlier leader as uncommitted', () => {
-    const harness = new Bench({ term: 1, config: { maxUncommittedBytes: 300 } });
+    const harness = new Harness({ term: 1, config: { maxUncommittedBytes: 300 } });
     harness.step({
       ...append('b', 1, [0, 0], []),
       entries: [entry(1, 1, payload), entry(2, 1, payload)],
     });
     harness.tick(20);
-    harness.step(grant('b', harness.core.term));
+    harness.step(voteReply('b', harness.core.term));
 
     const result = harness.core.propose(payload);
 
@@ -222,9 +224,11 @@ describe('flow control', () => {
   });
 
   it('splits committed entries across Readys to respect maxCommittedBytes', () => {
-    const harness = new Bench({ log: [1, 1, 1], commit: 3, config: { maxCommittedBytes: 33 } });
+    const harness = new Harness({ log: [1, 1, 1], commit: 3, config: { maxCommittedBytes: 33 } });
 
-    const counts = [harness.take(), harness.take()].map(({ committed }) => committed.length);
+    const counts = [harness.takeReady(), harness.takeReady()].map(
+      ({ committed }) => committed.length,
+    );
 
     expect([counts, harness.core.hasReady()]).toEqual([[2, 1], false]);
   });
@@ -232,9 +236,9 @@ describe('flow control', () => {
 
 describe('delayed disk writes', () => {
   it('makes a single voter leader only once its vote is durable', () => {
-    const harness = new Bench({ voters: ['a'] });
+    const harness = new Harness({ voters: ['a'] });
     harness.core.campaign();
-    const ready = harness.take();
+    const ready = harness.takeReady();
     const before = harness.core.role;
 
     harness.core.saved(ready.number);
@@ -243,9 +247,9 @@ describe('delayed disk writes', () => {
   });
 
   it('does not start another term while a single voter waits for its disk', () => {
-    const harness = new Bench({ voters: ['a'] });
+    const harness = new Harness({ voters: ['a'] });
     harness.core.campaign();
-    const ready = harness.take();
+    const ready = harness.takeReady();
 
     for (let i = 0; i < 100; i += 1) harness.core.tick();
     harness.core.saved(ready.number);
@@ -254,12 +258,12 @@ describe('delayed disk writes', () => {
   });
 
   it('does not elect a single voter when only its vote from an older term is saved', () => {
-    const harness = new Bench({ voters: ['a'] });
+    const harness = new Harness({ voters: ['a'] });
     harness.core.campaign();
-    const firstReady = harness.take();
+    const firstReady = harness.takeReady();
     harness.stepUnsaved(append('z', 5, [0, 0], []));
     for (let i = 0; i < 30; i += 1) harness.core.tick();
-    const secondReady = harness.take();
+    const secondReady = harness.takeReady();
 
     harness.core.saved(firstReady.number);
     const roleAfterFirstSave = harness.core.role;
@@ -275,7 +279,7 @@ describe('delayed disk writes', () => {
   // Entry 1 of term 1 is still being written when term 2 overwrites it and term 3 restores it. When
   // the first write completes, the disk is about to hold the entry of term 2.
   it('does not mark an entry stable if it was overwritten and restored during the save', () => {
-    const harness = new Bench({ term: 1 });
+    const harness = new Harness({ term: 1 });
     const firstReady = harness.stepUnsaved(append('b', 1, [0, 0], [1]));
     harness.stepUnsaved(append('c', 2, [0, 0], [2]));
     const thirdReady = harness.stepUnsaved(append('b', 3, [0, 0], [1, 3], 1));
@@ -283,14 +287,14 @@ describe('delayed disk writes', () => {
     harness.core.saved(firstReady.number);
     const afterFirstSave = [harness.core.status().stableIndex, harness.core.hasReady()];
     harness.core.saved(thirdReady.number);
-    harness.settle();
+    harness.drain();
 
     expect(afterFirstSave).toEqual([0, false]);
     expect([harness.core.status().stableIndex, harness.applied]).toEqual([2, [1]]);
   });
 
   it('does not mark a replacement entry stable before a Ready has returned it', () => {
-    const harness = new Bench({ term: 1 });
+    const harness = new Harness({ term: 1 });
     const firstReady = harness.stepUnsaved(append('b', 1, [0, 0], [1, 1]));
     harness.core.step(append('c', 2, [1, 1], [2]));
 
@@ -300,7 +304,7 @@ describe('delayed disk writes', () => {
   });
 
   it('holds back the replies of a Ready with nothing to save until earlier Readys are saved', () => {
-    const harness = new Bench({ term: 1 });
+    const harness = new Harness({ term: 1 });
     harness.stepUnsaved(append('b', 1, [0, 0], [1]));
 
     const ready = harness.stepUnsaved(heartbeat('b', 1));
@@ -374,15 +378,15 @@ describe('input validation', () => {
     ['with an entry of term 0', { ...validAppend, entries: [entry(1, 0)] }],
     ['whose prevTerm exceeds its term', append('b', 2, [1, 3], [])],
     ['with a negative commit', { ...validAppend, commit: -1 }],
-    ['with a fractional index', { ...accept('b', 2, 1.5) }],
+    ['with a fractional index', { ...appendAck('b', 2, 1.5) }],
     ['with a NaN read round', heartbeat('b', 2, 0, NaN)],
     ['with a snapshot that has no voters', snapshotMessage({ index: 1, term: 1, voters: [] })],
     ['with a snapshot from a later term', snapshotMessage({ index: 1, term: 3, voters })],
     ['with a snapshot at index 0', snapshotMessage({ index: 0, term: 1, voters })],
     ['of an unknown kind', { ...validAppend, kind: 'gossip' } as unknown as Message],
-    ['with a NaN last index', askVote('b', 2, [NaN, 1])],
+    ['with a NaN last index', voteRequest('b', 2, [NaN, 1])],
   ])('drops and counts a message %s', (_, message) => {
-    const harness = new Bench({ term: 1 });
+    const harness = new Harness({ term: 1 });
 
     const sent = harness.step(message);
 

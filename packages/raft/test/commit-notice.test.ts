@@ -1,33 +1,33 @@
 // Tests how followers learn the commit index: from the next append, or from a heartbeat after a delay.
 import { describe, expect, it } from 'vitest';
 import type { Message } from '../src/index.js';
-import { accept, heartbeatReply, ofKind, settledLeader } from './support/bench.js';
-import type { Bench } from './support/bench.js';
+import { appendAck, heartbeatReply, filterByKind, createStableLeader } from './support/bench.js';
+import type { Harness } from './support/bench.js';
 
 const delayMs = 7;
 
 /** Creates a leader whose followers know that its first entry, the one after `log`, is committed. */
-function createLeader(log: readonly number[] = []): Bench {
-  const harness = settledLeader({ log, config: { commitDelayMs: delayMs } });
+function createLeader(log: readonly number[] = []): Harness {
+  const harness = createStableLeader({ log, config: { commitDelayMs: delayMs } });
   harness.core.wake(wakeTokens(harness).at(-1)!);
-  harness.settle();
+  harness.drain();
   harness.readys.length = 0;
   return harness;
 }
 
 /** Returns the tokens of all requested wake-ups. */
-function wakeTokens(harness: Bench): readonly number[] {
+function wakeTokens(harness: Harness): readonly number[] {
   return harness.readys.flatMap(({ wake }) => wake?.token ?? []);
 }
 
 /** Formats each heartbeat as its recipient and commit index. */
 function heartbeatCommits(sent: readonly Message[]): readonly string[] {
-  return ofKind(sent, 'heartbeat').map(({ to, commit }) => `${to} ${commit}`);
+  return filterByKind(sent, 'heartbeat').map(({ to, commit }) => `${to} ${commit}`);
 }
 
-function fireWake(harness: Bench, token: number | undefined): readonly string[] {
+function fireWake(harness: Harness, token: number | undefined): readonly string[] {
   harness.core.wake(token!);
-  return heartbeatCommits(harness.settle());
+  return heartbeatCommits(harness.drain());
 }
 
 describe('delayed commit index', () => {
@@ -37,9 +37,9 @@ describe('delayed commit index', () => {
 
     const immediate = harness.acknowledge('b', 2);
     const wakeRequest = harness.readys.find((ready) => ready.wake !== undefined)?.wake;
-    const appends = ofKind(harness.propose(), 'append');
+    const appends = filterByKind(harness.propose(), 'append');
     harness.core.wake(wakeRequest!.token);
-    const afterWake = harness.settle();
+    const afterWake = harness.drain();
 
     expect(immediate).toEqual([]);
     expect(wakeRequest).toMatchObject({ afterMs: delayMs });
@@ -115,8 +115,8 @@ describe('delayed commit index', () => {
     const harness = createLeader();
     harness.proposeMembership('update', 'c');
     harness.propose();
-    const changeReady = harness.stepUnsaved(accept('b', 1, 2));
-    const { number, wake: wakeRequest } = harness.stepUnsaved(accept('b', 1, 3));
+    const changeReady = harness.stepUnsaved(appendAck('b', 1, 2));
+    const { number, wake: wakeRequest } = harness.stepUnsaved(appendAck('b', 1, 3));
 
     expect(heartbeatCommits(changeReady.messages)).toEqual(['b 2']);
     expect(wakeRequest?.afterMs).toBe(delayMs);
@@ -129,9 +129,9 @@ describe('delayed commit index', () => {
     (withRead) => {
       const harness = createLeader();
       harness.core.propose(new Uint8Array(1), 'c');
-      harness.settle();
+      harness.drain();
       if (withRead) harness.core.requestRead(7, 'c');
-      harness.settle();
+      harness.drain();
 
       const immediate = heartbeatCommits(harness.acknowledge('c', 2));
       harness.propose();
@@ -144,7 +144,7 @@ describe('delayed commit index', () => {
   it('is sent immediately only to the follower with a waiting client', () => {
     const harness = createLeader();
     harness.core.propose(new Uint8Array(1), 'c');
-    harness.settle();
+    harness.drain();
 
     expect(
       [harness.acknowledge('b', 2), harness.acknowledge('c', 2)].map(heartbeatCommits),
@@ -157,7 +157,7 @@ describe('delayed commit index', () => {
     harness.propose();
     harness.acknowledge('b', 5);
     harness.core.requestRead(7, 'c');
-    const onRead = heartbeatCommits(harness.settle());
+    const onRead = heartbeatCommits(harness.drain());
 
     const later = [harness.acknowledge('c', 5), harness.acknowledge('c', 6)].map(heartbeatCommits);
 
@@ -170,7 +170,7 @@ describe('delayed commit index', () => {
 
 describe('a leader with a delayed commit index', () => {
   /** The commit index is 5, in term 2. Member c has not acknowledged entry 5. */
-  function createLeaderWithDelayedCommit(): Bench {
+  function createLeaderWithDelayedCommit(): Harness {
     const harness = createLeader([1, 1, 1]);
     harness.propose();
     harness.acknowledge('b', 5);
@@ -180,7 +180,7 @@ describe('a leader with a delayed commit index', () => {
   it('confirms reads with a majority', () => {
     const harness = createLeaderWithDelayedCommit();
     harness.core.requestRead(1);
-    const [{ readRound } = { readRound: 0 }] = ofKind(harness.settle(), 'heartbeat');
+    const [{ readRound } = { readRound: 0 }] = filterByKind(harness.drain(), 'heartbeat');
 
     harness.step(heartbeatReply('b', 2, readRound));
 
@@ -188,7 +188,7 @@ describe('a leader with a delayed commit index', () => {
   });
 
   it('probes a follower that is missing entries', () => {
-    const probes = ofKind(
+    const probes = filterByKind(
       createLeaderWithDelayedCommit().step(heartbeatReply('c', 2, 0)),
       'append',
     );
@@ -205,7 +205,9 @@ describe('a leader with a delayed commit index', () => {
     const rejection = { accepted: false, index: 5, hintIndex: 0, hintTerm: 0 } as const;
     const sent = harness.step({ kind: 'appendReply', from: 'c', to: 'a', term: 2, ...rejection });
 
-    expect(ofKind(sent, 'snapshot')).toMatchObject([{ to: 'c', term: 2, meta: { index: 5 } }]);
+    expect(filterByKind(sent, 'snapshot')).toMatchObject([
+      { to: 'c', term: 2, meta: { index: 5 } },
+    ]);
   });
 
   it('rejects proposals after its own removal', () => {
@@ -218,7 +220,7 @@ describe('a leader with a delayed commit index', () => {
 
 describe('commit index without a delay', () => {
   it('is not sent again to a follower that got it with an append, even after a heartbeat', () => {
-    const harness = settledLeader();
+    const harness = createStableLeader();
     harness.propose();
     harness.acknowledge('b', 2);
     harness.propose();
@@ -230,7 +232,7 @@ describe('commit index without a delay', () => {
   });
 
   it('is not overstated in heartbeats while a membership change is pending', () => {
-    const harness = settledLeader({ voters: ['a', 'b', 'c', 'd', 'e'] });
+    const harness = createStableLeader({ voters: ['a', 'b', 'c', 'd', 'e'] });
     harness.proposeMembership('update', 'b');
     harness.acknowledge('b', 2);
 
@@ -242,9 +244,9 @@ describe('acknowledgments', () => {
   it.each([0, delayMs])(
     'produces no Ready for a duplicate acknowledgment, with a commit delay of %i ms',
     (commitDelayMs) => {
-      const harness = settledLeader({ config: { commitDelayMs } });
+      const harness = createStableLeader({ config: { commitDelayMs } });
 
-      harness.core.step(accept('c', 1, 1));
+      harness.core.step(appendAck('c', 1, 1));
 
       expect(harness.core.hasReady()).toBe(false);
     },
@@ -255,7 +257,7 @@ describe('acknowledgments', () => {
     harness.propose();
     harness.acknowledge('b', 2);
 
-    harness.core.step(accept('c', 1, 2));
+    harness.core.step(appendAck('c', 1, 2));
 
     expect(harness.core.hasReady()).toBe(false);
   });

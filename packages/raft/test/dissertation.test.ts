@@ -2,43 +2,43 @@
 // membership changes, reads, PreVote and CheckQuorum.
 import { describe, expect, it } from 'vitest';
 import {
-  Bench,
-  accept,
+  Harness,
+  appendAck,
   append,
-  askVote,
-  change,
-  grant,
+  voteRequest,
+  membershipChange,
+  voteReply,
   heartbeat,
   heartbeatReply,
-  ofKind,
-  preGrant,
-  settledLeader,
+  filterByKind,
+  preVoteReply,
+  createStableLeader,
 } from './support/bench.js';
 
 describe('3.10 leadership transfer', () => {
   it('sends timeoutNow immediately to an up-to-date target', () => {
-    const harness = settledLeader();
+    const harness = createStableLeader();
 
     harness.core.transferLeadership('c');
 
-    expect(harness.settle()).toMatchObject([{ kind: 'timeoutNow', to: 'c', term: 1 }]);
+    expect(harness.drain()).toMatchObject([{ kind: 'timeoutNow', to: 'c', term: 1 }]);
   });
 
   it('waits for a lagging target to catch up, and rejects proposals meanwhile', () => {
-    const harness = settledLeader();
+    const harness = createStableLeader();
     harness.propose();
 
     harness.core.transferLeadership('c');
-    const beforeCatchUp = ofKind(harness.settle(), 'timeoutNow');
+    const beforeCatchUp = filterByKind(harness.drain(), 'timeoutNow');
     const proposal = harness.core.propose(new Uint8Array(1));
-    const afterCatchUp = ofKind(harness.acknowledge('c', 2), 'timeoutNow');
+    const afterCatchUp = filterByKind(harness.acknowledge('c', 2), 'timeoutNow');
 
     expect([beforeCatchUp.length, afterCatchUp.length]).toEqual([0, 1]);
     expect(proposal).toMatchObject({ ok: false, reason: 'transferring' });
   });
 
   it('abandons the transfer after an election timeout', () => {
-    const harness = settledLeader({ config: { checkQuorum: false } });
+    const harness = createStableLeader({ config: { checkQuorum: false } });
     harness.core.transferLeadership('c');
 
     harness.tick(9);
@@ -49,15 +49,15 @@ describe('3.10 leadership transfer', () => {
   });
 
   it('makes the target campaign immediately, and voters ignore their lease', () => {
-    const harness = new Bench({ term: 1, config: { preVote: true } });
+    const harness = new Harness({ term: 1, config: { preVote: true } });
     harness.step(heartbeat('b', 1));
 
     const sent = harness.step({ kind: 'timeoutNow', from: 'b', to: 'a', term: 1 });
-    const voter = new Bench({ term: 1 });
+    const voter = new Harness({ term: 1 });
     voter.step(heartbeat('b', 1));
-    const [reply] = voter.step(askVote('c', 2, [0, 0], { transfer: true }));
+    const [reply] = voter.step(voteRequest('c', 2, [0, 0], { transfer: true }));
 
-    expect(ofKind(sent, 'voteRequest')).toMatchObject([
+    expect(filterByKind(sent, 'voteRequest')).toMatchObject([
       { to: 'b', term: 2, preVote: false, transfer: true },
       { to: 'c', term: 2, preVote: false, transfer: true },
     ]);
@@ -65,12 +65,12 @@ describe('3.10 leadership transfer', () => {
   });
 
   it('rejects a transfer that is not from the leader or not to a voter', () => {
-    const harness = new Bench({ term: 1 });
+    const harness = new Harness({ term: 1 });
     harness.step(heartbeat('b', 1));
 
     const sent = harness.step({ kind: 'timeoutNow', from: 'c', to: 'a', term: 1 });
     const onFollower = harness.core.transferLeadership('c');
-    const onLeader = settledLeader().core.transferLeadership('z');
+    const onLeader = createStableLeader().core.transferLeadership('z');
 
     expect(sent).toEqual([]);
     expect([onFollower, onLeader]).toMatchObject([
@@ -82,12 +82,12 @@ describe('3.10 leadership transfer', () => {
 
 describe('4.1 one membership change at a time', () => {
   it('rejects a change until an entry of the current term is committed', () => {
-    const harness = new Bench({ log: [1] });
-    harness.lead('b');
+    const harness = new Harness({ log: [1] });
+    harness.becomeLeader('b');
 
-    const beforeCommit = harness.core.proposeMembership(change('add', 'd'));
+    const beforeCommit = harness.core.proposeMembership(membershipChange('add', 'd'));
     harness.acknowledge('b', 2);
-    const afterCommit = harness.core.proposeMembership(change('add', 'd'));
+    const afterCommit = harness.core.proposeMembership(membershipChange('add', 'd'));
 
     expect([beforeCommit, afterCommit]).toMatchObject([
       { reason: 'no-entry-in-term' },
@@ -102,41 +102,41 @@ describe('4.1 one membership change at a time', () => {
   ] as const)(
     'blocks a second change: %s %s is pending, so %s %s is rejected',
     (firstKind, firstNode, secondKind, secondNode) => {
-      const harness = settledLeader();
-      harness.core.proposeMembership(change(firstKind, firstNode));
+      const harness = createStableLeader();
+      harness.core.proposeMembership(membershipChange(firstKind, firstNode));
 
-      const result = harness.core.proposeMembership(change(secondKind, secondNode));
+      const result = harness.core.proposeMembership(membershipChange(secondKind, secondNode));
 
       expect(result).toMatchObject({ ok: false, reason: 'change-pending' });
     },
   );
 
   it('rejects a change while one from the previous leader is pending', () => {
-    const harness = new Bench({ term: 1 });
+    const harness = new Harness({ term: 1 });
     const entries = [
       {
         index: 1,
         term: 1,
         kind: 'membership',
         data: new Uint8Array(0),
-        change: change('add', 'd'),
+        change: membershipChange('add', 'd'),
       },
     ] as const;
     harness.step({ ...append('b', 1, [0, 0], []), entries });
     harness.step(heartbeat('b', 1));
     harness.tick(20);
-    harness.step(grant('b', harness.core.term));
+    harness.step(voteReply('b', harness.core.term));
 
-    const result = harness.core.proposeMembership(change('add', 'e'));
+    const result = harness.core.proposeMembership(membershipChange('add', 'e'));
 
     expect(harness.core.role).toBe('leader');
     expect(result).toMatchObject({ reason: 'change-pending' });
   });
 
   it('rejects adding an existing voter', () => {
-    const harness = settledLeader();
+    const harness = createStableLeader();
 
-    const result = harness.core.proposeMembership(change('add', 'b'));
+    const result = harness.core.proposeMembership(membershipChange('add', 'b'));
 
     expect(result).toMatchObject({ reason: 'already-a-voter' });
   });
@@ -144,10 +144,10 @@ describe('4.1 one membership change at a time', () => {
   it.each(['update', 'remove'] as const)(
     'leaves the voters unchanged on %s of a non-voter',
     (kind) => {
-      const harness = settledLeader({ voters: ['a'] });
+      const harness = createStableLeader({ voters: ['a'] });
 
-      const result = harness.core.proposeMembership(change(kind, 'z'));
-      harness.settle();
+      const result = harness.core.proposeMembership(membershipChange(kind, 'z'));
+      harness.drain();
 
       expect(result).toMatchObject({ ok: true });
       expect([...harness.core.voters]).toEqual(['a']);
@@ -156,15 +156,15 @@ describe('4.1 one membership change at a time', () => {
   );
 
   it('rejects removing the last voter', () => {
-    const harness = settledLeader({ voters: ['a'] });
+    const harness = createStableLeader({ voters: ['a'] });
 
-    const result = harness.core.proposeMembership(change('remove', 'a'));
+    const result = harness.core.proposeMembership(membershipChange('remove', 'a'));
 
     expect(result).toMatchObject({ reason: 'last-voter' });
   });
 
   it('uses the new quorum once the change is committed', () => {
-    const harness = settledLeader();
+    const harness = createStableLeader();
     harness.proposeMembership('add', 'd');
     const before = [...harness.core.voters];
 
@@ -178,28 +178,28 @@ describe('4.1 one membership change at a time', () => {
       ['a', 'b', 'c'],
       ['a', 'b', 'c', 'd'],
     ]);
-    expect(ofKind(sent, 'append').some(({ to }) => to === 'd')).toBe(true);
+    expect(filterByKind(sent, 'append').some(({ to }) => to === 'd')).toBe(true);
     expect([commitWithTwoReplicas, harness.core.commit]).toEqual([2, 3]);
   });
 
   it('applies a change only once its commit is durable', () => {
-    const harness = settledLeader();
+    const harness = createStableLeader();
     harness.proposeMembership('remove', 'c');
 
-    const ready = harness.stepUnsaved(accept('b', 1, 2));
+    const ready = harness.stepUnsaved(appendAck('b', 1, 2));
     const before = [...harness.applied];
     harness.core.saved(ready.number);
-    harness.settle();
+    harness.drain();
 
     expect(ready).toMatchObject({ mustSync: true, hardState: { commit: 2 }, committed: [] });
     expect([before, harness.applied]).toEqual([[1], [1, 2]]);
   });
 
   it('notifies a removed member only once the commit is durable', () => {
-    const harness = settledLeader({ voters: ['a', 'b'] });
+    const harness = createStableLeader({ voters: ['a', 'b'] });
     harness.proposeMembership('remove', 'b');
 
-    const ready = harness.stepUnsaved(accept('b', 1, 2));
+    const ready = harness.stepUnsaved(appendAck('b', 1, 2));
 
     const removalNotice = { kind: 'heartbeat', to: 'b', commit: 2 };
     expect(ready.messages).toEqual([]);
@@ -207,7 +207,7 @@ describe('4.1 one membership change at a time', () => {
   });
 
   it('notifies a removed member that acknowledges its removal after the commit', () => {
-    const harness = settledLeader();
+    const harness = createStableLeader();
     harness.proposeMembership('remove', 'c');
     const beforeAck = harness.acknowledge('b', 2);
 
@@ -220,24 +220,27 @@ describe('4.1 one membership change at a time', () => {
   });
 
   it('saves the current commit index along with entries', () => {
-    const harness = new Bench({ term: 1 });
+    const harness = new Harness({ term: 1 });
     harness.step(append('b', 1, [0, 0], [1]));
 
     harness.core.step(append('b', 1, [1, 1], [1], 1));
 
-    expect(harness.take()).toMatchObject({ entries: [{ index: 2 }], hardState: { commit: 1 } });
+    expect(harness.takeReady()).toMatchObject({
+      entries: [{ index: 2 }],
+      hardState: { commit: 1 },
+    });
   });
 });
 
 describe('4.2 removed and joining members', () => {
   it('makes a removed leader reject proposals, notify the others and step down (4.2.2)', () => {
-    const harness = settledLeader();
+    const harness = createStableLeader();
     harness.proposeMembership('remove', 'a');
 
     const afterRemoval = harness.core.propose(new Uint8Array(1));
     const sent = harness.acknowledge('b', 2);
     const roleBefore = harness.core.role;
-    const rounds = ofKind(sent, 'heartbeat').map(({ readRound }) => readRound);
+    const rounds = filterByKind(sent, 'heartbeat').map(({ readRound }) => readRound);
     const round = Math.max(...rounds);
     for (const from of ['b', 'c']) harness.step(heartbeatReply(from, 1, round));
 
@@ -247,7 +250,7 @@ describe('4.2 removed and joining members', () => {
   });
 
   it('makes a removed leader step down after an election timeout without replies (4.2.2)', () => {
-    const harness = settledLeader({ config: { checkQuorum: false } });
+    const harness = createStableLeader({ config: { checkQuorum: false } });
     harness.proposeMembership('remove', 'a');
     harness.acknowledge('b', 2);
 
@@ -259,7 +262,7 @@ describe('4.2 removed and joining members', () => {
   });
 
   it('makes a leader leave the voters and reject requests once its removal is committed', () => {
-    const harness = settledLeader();
+    const harness = createStableLeader();
     harness.proposeMembership('remove', 'a');
     harness.acknowledge('b', 2);
 
@@ -269,9 +272,9 @@ describe('4.2 removed and joining members', () => {
   });
 
   it('lets a removed member vote but never campaign (4.2.2)', () => {
-    const harness = new Bench({ voters: ['b', 'c'], log: [1], term: 1 });
+    const harness = new Harness({ voters: ['b', 'c'], log: [1], term: 1 });
 
-    const [reply] = harness.step(askVote('b', 2, [1, 1]));
+    const [reply] = harness.step(voteRequest('b', 2, [1, 1]));
     const sent = harness.tick(100);
 
     expect(reply).toMatchObject({ granted: true });
@@ -279,16 +282,16 @@ describe('4.2 removed and joining members', () => {
   });
 
   it('ignores vote requests while hearing from a leader (4.2.3)', () => {
-    const harness = new Bench({ term: 1 });
+    const harness = new Harness({ term: 1 });
     harness.step(heartbeat('b', 1));
 
-    const sent = harness.step(askVote('c', 7, [9, 6]));
+    const sent = harness.step(voteRequest('c', 7, [9, 6]));
 
     expect([sent, harness.core.term]).toEqual([[], 1]);
   });
 
   it('makes a leader step down after an election timeout without a quorum (4.2.3)', () => {
-    const harness = settledLeader();
+    const harness = createStableLeader();
 
     harness.tick(10);
     const roleAfterFirstCheck = harness.core.role;
@@ -298,7 +301,7 @@ describe('4.2 removed and joining members', () => {
   });
 
   it('keeps a leader that hears from a majority', () => {
-    const harness = settledLeader();
+    const harness = createStableLeader();
 
     for (let i = 0; i < 50; i += 1) {
       harness.tick(1);
@@ -311,13 +314,13 @@ describe('4.2 removed and joining members', () => {
 
 describe('6.4 reads', () => {
   /** Requests read `id` and returns the round number in the resulting heartbeats. */
-  function startRead(harness: Bench, id: number): number {
+  function startRead(harness: Harness, id: number): number {
     harness.core.requestRead(id);
-    return ofKind(harness.settle(), 'heartbeat')[0]?.readRound ?? 0;
+    return filterByKind(harness.drain(), 'heartbeat')[0]?.readRound ?? 0;
   }
 
   it('returns the commit index once a majority has confirmed the leader', () => {
-    const harness = settledLeader();
+    const harness = createStableLeader();
 
     const round = startRead(harness, 42);
     const before = [...harness.reads];
@@ -327,7 +330,7 @@ describe('6.4 reads', () => {
   });
 
   it('does not confirm a read with the reply to an earlier heartbeat', () => {
-    const harness = settledLeader();
+    const harness = createStableLeader();
     const oldRound = startRead(harness, 1);
 
     startRead(harness, 2);
@@ -337,11 +340,11 @@ describe('6.4 reads', () => {
   });
 
   it('never reuses a round number, even after being reelected', () => {
-    const harness = settledLeader();
+    const harness = createStableLeader();
     const firstRound = startRead(harness, 1);
     harness.step(heartbeat('b', 2));
     harness.tick(30);
-    harness.lead('b', 'c');
+    harness.becomeLeader('b', 'c');
     harness.acknowledge('b', harness.core.status().lastIndex);
 
     const secondRound = startRead(harness, 2);
@@ -351,8 +354,8 @@ describe('6.4 reads', () => {
   });
 
   it("postpones reads until an entry of the leader's term is committed", () => {
-    const harness = new Bench({ log: [1], commit: 1 });
-    harness.lead('b');
+    const harness = new Harness({ log: [1], commit: 1 });
+    harness.becomeLeader('b');
 
     const roundBeforeCommit = startRead(harness, 1);
     for (const from of ['b', 'c']) harness.step(heartbeatReply(from, 2, 99));
@@ -365,7 +368,7 @@ describe('6.4 reads', () => {
   });
 
   it('fails pending reads when leadership is lost', () => {
-    const harness = settledLeader();
+    const harness = createStableLeader();
     startRead(harness, 1);
 
     harness.step(heartbeat('c', 2));
@@ -374,17 +377,17 @@ describe('6.4 reads', () => {
   });
 
   it('confirms a read immediately on a single voter', () => {
-    const harness = settledLeader({ voters: ['a'] });
+    const harness = createStableLeader({ voters: ['a'] });
 
     harness.core.requestRead(5);
-    harness.settle();
+    harness.drain();
 
     expect(harness.reads).toEqual([{ id: 5, index: 1 }]);
   });
 
   it('confirms a pending read when the last other voter is removed', () => {
-    const harness = settledLeader({ voters: ['a', 'b'] });
-    harness.core.proposeMembership(change('remove', 'b'));
+    const harness = createStableLeader({ voters: ['a', 'b'] });
+    harness.core.proposeMembership(membershipChange('remove', 'b'));
     startRead(harness, 5);
 
     harness.acknowledge('b', 2);
@@ -397,10 +400,10 @@ describe('9.6 pre-vote', () => {
   const config = { preVote: true };
 
   it('requests pre-votes before incrementing the term', () => {
-    const harness = new Bench({ term: 3, config });
+    const harness = new Harness({ term: 3, config });
 
     harness.tickUntil(() => harness.core.role === 'preCandidate');
-    const ready = harness.take();
+    const ready = harness.takeReady();
 
     expect(ready.messages).toMatchObject([
       { kind: 'voteRequest', preVote: true, term: 4 },
@@ -410,7 +413,7 @@ describe('9.6 pre-vote', () => {
   });
 
   it('never increments the term of an isolated member', () => {
-    const harness = new Bench({ term: 3, config });
+    const harness = new Harness({ term: 3, config });
 
     harness.tick(1_000);
 
@@ -418,58 +421,58 @@ describe('9.6 pre-vote', () => {
   });
 
   it('starts an election after a majority of pre-votes', () => {
-    const harness = new Bench({ term: 3, config });
+    const harness = new Harness({ term: 3, config });
     harness.campaign();
 
-    const sent = harness.step(preGrant('b', 4));
+    const sent = harness.step(preVoteReply('b', 4));
 
     expect([harness.core.role, harness.core.term]).toEqual(['candidate', 4]);
-    expect(ofKind(sent, 'voteRequest').every(({ preVote }) => !preVote)).toBe(true);
+    expect(filterByKind(sent, 'voteRequest').every(({ preVote }) => !preVote)).toBe(true);
   });
 
   it('grants a pre-vote without changing or saving the term and vote', () => {
-    const harness = new Bench({ term: 3, config });
+    const harness = new Harness({ term: 3, config });
 
-    const ready = harness.stepUnsaved(askVote('b', 4, [0, 0], { preVote: true }));
+    const ready = harness.stepUnsaved(voteRequest('b', 4, [0, 0], { preVote: true }));
 
     expect(ready).toMatchObject({ mustSync: false, messages: [{ granted: true, term: 4 }] });
     expect(harness.core.status()).toMatchObject({ term: 3, vote: undefined });
   });
 
   it('makes a leader reject a pre-vote without stepping down', () => {
-    const harness = settledLeader({ config });
-    harness.step(preGrant('b', 1));
-    harness.step(grant('b', 1));
+    const harness = createStableLeader({ config });
+    harness.step(preVoteReply('b', 1));
+    harness.step(voteReply('b', 1));
 
-    const [reply] = harness.step(askVote('c', 2, [9, 1], { preVote: true }));
+    const [reply] = harness.step(voteRequest('c', 2, [9, 1], { preVote: true }));
 
     expect([harness.core.role, harness.core.term]).toEqual(['leader', 1]);
     expect(reply).toMatchObject({ granted: false, term: 1 });
   });
 
   it('ignores a granted pre-vote for a term that has already been reached', () => {
-    const harness = new Bench({ term: 3, config });
+    const harness = new Harness({ term: 3, config });
     harness.campaign();
-    harness.step({ ...preGrant('c', 4, false) });
+    harness.step({ ...preVoteReply('c', 4, false) });
     harness.campaign();
 
-    harness.step(preGrant('b', 4));
+    harness.step(preVoteReply('b', 4));
 
     expect([harness.core.role, harness.core.term]).toEqual(['preCandidate', 4]);
   });
 
   it('adopts the higher term of a rejection', () => {
-    const harness = new Bench({ term: 3, config });
+    const harness = new Harness({ term: 3, config });
     harness.campaign();
 
-    harness.step(preGrant('b', 8, false));
+    harness.step(preVoteReply('b', 8, false));
 
     expect([harness.core.role, harness.core.term]).toEqual(['follower', 8]);
   });
 
   it('lets a member with a higher term rejoin by reporting that term to the leader', () => {
-    const harness = new Bench({ term: 9, config });
-    const leader = settledLeader();
+    const harness = new Harness({ term: 9, config });
+    const leader = createStableLeader();
 
     const [reply] = harness.step(heartbeat('b', 1));
     leader.step({ ...reply!, from: 'c', to: 'a' });

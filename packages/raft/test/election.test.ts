@@ -1,28 +1,35 @@
 // Tests when a member campaigns, and that it neither waits forever nor blocks other candidates.
 import { describe, expect, it } from 'vitest';
-import { Bench, append, askVote, heartbeat, ofKind, settledLeader } from './support/bench.js';
+import {
+  Harness,
+  append,
+  voteRequest,
+  heartbeat,
+  filterByKind,
+  createStableLeader,
+} from './support/bench.js';
 
-function lastWakeToken(harness: Bench): number {
+function lastWakeToken(harness: Harness): number {
   return harness.readys.findLast(({ wake }) => wake !== undefined)!.wake!.token;
 }
 
-function fireWake(harness: Bench): void {
+function fireWake(harness: Harness): void {
   harness.core.wake(lastWakeToken(harness));
-  harness.settle();
+  harness.drain();
 }
 
 /** Creates a follower of b that has been told that b's process is gone. */
-function createFollowerOfLostLeader(quickAttempts: number, preVote = true): Bench {
+function createFollowerOfLostLeader(quickAttempts: number, preVote = true): Harness {
   const voters = ['a', 'b', 'c', 'd', 'e'];
-  const harness = new Bench({ term: 1, voters, config: { preVote, quickAttempts } });
+  const harness = new Harness({ term: 1, voters, config: { preVote, quickAttempts } });
   harness.step(heartbeat('b', 1));
   harness.core.leaderLost('b');
-  harness.settle();
+  harness.drain();
   return harness;
 }
 
 it('requests pre-votes for the next term', () => {
-  const sent = new Bench({ term: 7, config: { preVote: true } }).campaign();
+  const sent = new Harness({ term: 7, config: { preVote: true } }).campaign();
 
   expect(sent).toMatchObject([
     { to: 'b', term: 8, preVote: true },
@@ -32,11 +39,11 @@ it('requests pre-votes for the next term', () => {
 
 it("lets a learner's lease on a silent leader expire after one election timeout", () => {
   const snapshot = { index: 1, term: 1, voters: ['b', 'c'], learners: ['a'] };
-  const harness = new Bench({ snapshot, config: { random: { next: () => 0 } } });
+  const harness = new Harness({ snapshot, config: { random: { next: () => 0 } } });
   harness.step(heartbeat('b', 1));
   harness.tick(15);
 
-  expect(harness.step(askVote('c', 2, [1, 1]))).toMatchObject([
+  expect(harness.step(voteRequest('c', 2, [1, 1]))).toMatchObject([
     { kind: 'voteReply', granted: true },
   ]);
 });
@@ -48,7 +55,7 @@ describe('fast election', () => {
       const harness = createFollowerOfLostLeader(10, preVote);
       harness.core.wake(lastWakeToken(harness));
 
-      const requests = ofKind(harness.settle(), 'voteRequest').map(
+      const requests = filterByKind(harness.drain(), 'voteRequest').map(
         ({ to, term }) => `${to} ${term}`,
       );
 
@@ -58,13 +65,13 @@ describe('fast election', () => {
 
   it('grants pre-votes again if the candidate that this member voted for did not win', () => {
     const harness = createFollowerOfLostLeader(10);
-    harness.step(askVote('c', 2, [0, 0]));
+    harness.step(voteRequest('c', 2, [0, 0]));
     fireWake(harness);
 
-    const sent = harness.step(askVote('d', 9, [9, 9], { preVote: true }));
+    const sent = harness.step(voteRequest('d', 9, [9, 9], { preVote: true }));
 
     expect(harness.core.role).toBe('preCandidate');
-    expect(ofKind(sent, 'voteReply')).toMatchObject([{ to: 'd', granted: true }]);
+    expect(filterByKind(sent, 'voteReply')).toMatchObject([{ to: 'd', granted: true }]);
   });
 
   it('restarts after giving up when a connection returns, but not on a stale wake-up', () => {
@@ -77,14 +84,14 @@ describe('fast election', () => {
     harness.core.tick();
 
     harness.core.reportReachable('c');
-    harness.settle();
+    harness.drain();
 
     expect([afterStaleWake, lastWakeToken(harness)]).toEqual([oldToken, oldToken + 1]);
   });
 });
 
 it('ignores a wake-up that it requested as leader after becoming a follower', () => {
-  const harness = settledLeader({ config: { commitDelayMs: 7 } });
+  const harness = createStableLeader({ config: { commitDelayMs: 7 } });
   harness.step(append('b', 2, [1, 1], []));
 
   fireWake(harness);
@@ -93,7 +100,7 @@ it('ignores a wake-up that it requested as leader after becoming a follower', ()
 });
 
 it('makes a former single voter campaign after it loses contact with a new voter', () => {
-  const harness = settledLeader({ voters: ['a'] });
+  const harness = createStableLeader({ voters: ['a'] });
   harness.proposeMembership('add', 'b');
 
   harness.tick(20);
@@ -101,16 +108,16 @@ it('makes a former single voter campaign after it loses contact with a new voter
   const sent = harness.tick(20);
 
   expect([role, term]).toEqual(['follower', 1]);
-  expect(ofKind(sent, 'voteRequest')[0]).toMatchObject({ to: 'b', term: 2 });
+  expect(filterByKind(sent, 'voteRequest')[0]).toMatchObject({ to: 'b', term: 2 });
 });
 
 it('waits a full election timeout after granting a vote', () => {
-  const harness = new Bench({ log: [1, 1], term: 1, config: { random: { next: () => 0 } } });
+  const harness = new Harness({ log: [1, 1], term: 1, config: { random: { next: () => 0 } } });
   // A candidate with an outdated log gets no vote and only raises the term.
-  harness.step(askVote('c', 2, [1, 1]));
+  harness.step(voteRequest('c', 2, [1, 1]));
   harness.tick(9);
 
-  expect(harness.step(askVote('b', 2, [2, 1]))).toMatchObject([{ granted: true }]);
+  expect(harness.step(voteRequest('b', 2, [2, 1]))).toMatchObject([{ granted: true }]);
 
   expect(harness.tickUntil(() => harness.core.role !== 'follower')).toBe(10);
 });

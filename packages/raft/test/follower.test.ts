@@ -2,12 +2,12 @@
 // accurate too.
 import { describe, expect, it } from 'vitest';
 import type { Message } from '../src/index.js';
-import { Bench, append, heartbeat } from './support/bench.js';
+import { Harness, append, heartbeat } from './support/bench.js';
 
 /** Creates a follower with entries 1 to 5 compacted, entries 6 and 7 in its log, and commit index 6. */
-function createCompactedFollower(): Bench {
+function createCompactedFollower(): Harness {
   const voters = ['a', 'b', 'c'];
-  return new Bench({
+  return new Harness({
     snapshot: { index: 5, term: 1, voters },
     log: [2, 2],
     term: 3,
@@ -18,7 +18,7 @@ function createCompactedFollower(): Bench {
 describe('an append below the commit index', () => {
   it("is acknowledged up to the commit index, not to the end of the follower's log", () => {
     // Entries 3 and 4 came from an earlier leader. The current leader may not have them.
-    const harness = new Bench({ log: [1, 1, 2, 2], term: 3, commit: 2 });
+    const harness = new Harness({ log: [1, 1, 2, 2], term: 3, commit: 2 });
 
     const sent = harness.step(append('b', 3, [0, 0], [1]));
 
@@ -51,7 +51,7 @@ describe('a snapshot from the leader', () => {
   });
 
   it("keeps later entries if the log contains the snapshot's last entry", () => {
-    const harness = new Bench({ log: [1, 2, 3], term: 3 });
+    const harness = new Harness({ log: [1, 2, 3], term: 3 });
 
     harness.step(snapshotMessage(2, 2));
 
@@ -61,8 +61,8 @@ describe('a snapshot from the leader', () => {
 
 describe('a heartbeat that advances the commit index', () => {
   /** Creates a follower that has just acknowledged entries 1 and 2. */
-  function createFollower(commitDelayMs = 1): Bench {
-    const harness = new Bench({ term: 1, config: { commitDelayMs } });
+  function createFollower(commitDelayMs = 1): Harness {
+    const harness = new Harness({ term: 1, config: { commitDelayMs } });
     harness.step(append('b', 1, [0, 0], [1, 1]));
     return harness;
   }

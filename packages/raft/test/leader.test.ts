@@ -2,23 +2,23 @@
 // acknowledgments, and state left over from an earlier term as leader.
 import { describe, expect, it } from 'vitest';
 import {
-  Bench,
-  accept,
+  Harness,
+  appendAck,
   append,
-  change,
-  grant,
+  membershipChange,
+  voteReply,
   heartbeatReply,
-  ofKind,
-  settledLeader,
+  filterByKind,
+  createStableLeader,
 } from './support/bench.js';
 
 const fourVoters = ['a', 'b', 'c', 'd'];
 
 describe('quorum', () => {
   it('requires three of four voters to confirm a read', () => {
-    const harness = settledLeader({ voters: fourVoters });
+    const harness = createStableLeader({ voters: fourVoters });
     harness.core.requestRead(1);
-    const [{ readRound } = { readRound: 0 }] = ofKind(harness.settle(), 'heartbeat');
+    const [{ readRound } = { readRound: 0 }] = filterByKind(harness.drain(), 'heartbeat');
 
     harness.step(heartbeatReply('b', 1, readRound));
     const readsAfterTwoVoters = [...harness.reads];
@@ -34,7 +34,7 @@ describe('quorum', () => {
   ])(
     'checks the quorum of voters %j: with replies from %j, the leader ends up as %s',
     (voters, responders, role) => {
-      const harness = settledLeader({ voters });
+      const harness = createStableLeader({ voters });
 
       for (let i = 0; i < 25; i += 1) {
         harness.tick(1);
@@ -46,7 +46,7 @@ describe('quorum', () => {
   );
 
   it('counts append acknowledgments as activity for CheckQuorum', () => {
-    const harness = settledLeader();
+    const harness = createStableLeader();
 
     for (let i = 0; i < 25; i += 1) {
       harness.tick(1);
@@ -57,8 +57,8 @@ describe('quorum', () => {
   });
 
   it('gives followers one election timeout to reply to a new leader', () => {
-    const harness = new Bench();
-    harness.lead('b');
+    const harness = new Harness();
+    harness.becomeLeader('b');
 
     harness.tick(10);
     const role = harness.core.role;
@@ -70,10 +70,10 @@ describe('quorum', () => {
 
 describe('read index', () => {
   it('is the commit index at the time of the request, ignoring uncommitted entries', () => {
-    const harness = settledLeader();
+    const harness = createStableLeader();
     harness.propose();
     harness.core.requestRead(1);
-    const [{ readRound } = { readRound: 0 }] = ofKind(harness.settle(), 'heartbeat');
+    const [{ readRound } = { readRound: 0 }] = filterByKind(harness.drain(), 'heartbeat');
 
     harness.step(heartbeatReply('b', 1, readRound));
 
@@ -81,10 +81,10 @@ describe('read index', () => {
   });
 
   it('does not exceed the commit index when the last other voter is removed', () => {
-    const harness = settledLeader({ voters: ['a', 'b'] });
+    const harness = createStableLeader({ voters: ['a', 'b'] });
     harness.proposeMembership('remove', 'b');
     harness.core.requestRead(5);
-    harness.settle();
+    harness.drain();
 
     harness.acknowledge('b', 2);
 
@@ -95,14 +95,14 @@ describe('read index', () => {
 
 describe('reads', () => {
   it('confirms a postponed read only once, however many entries commit', () => {
-    const harness = new Bench({ log: [1], commit: 1 });
-    harness.lead('b');
+    const harness = new Harness({ log: [1], commit: 1 });
+    harness.becomeLeader('b');
     harness.core.requestRead(1);
     harness.acknowledge('b', 2);
     harness.propose();
     harness.acknowledge('b', 3);
     harness.core.requestRead(2);
-    const rounds = ofKind(harness.settle(), 'heartbeat').map(({ readRound }) => readRound);
+    const rounds = filterByKind(harness.drain(), 'heartbeat').map(({ readRound }) => readRound);
 
     harness.step(heartbeatReply('b', 2, Math.max(...rounds)));
 
@@ -110,13 +110,13 @@ describe('reads', () => {
   });
 
   it('fails a read only once, even if the member becomes leader again', () => {
-    const harness = settledLeader();
+    const harness = createStableLeader();
     harness.core.requestRead(1);
-    harness.settle();
+    harness.drain();
     harness.core.requestRead(2);
     harness.step(append('b', 2, [1, 1], []));
     harness.tick(20);
-    harness.lead('c');
+    harness.becomeLeader('c');
 
     harness.step(append('b', 9, [1, 1], []));
 
@@ -126,11 +126,11 @@ describe('reads', () => {
 
 describe('an acknowledgment', () => {
   it('is dropped if its index is past the end of the log', () => {
-    const harness = settledLeader();
+    const harness = createStableLeader();
     const before = harness.core.dropped;
 
     harness.acknowledge('b', 9);
-    const sent = ofKind(harness.propose(), 'append');
+    const sent = filterByKind(harness.propose(), 'append');
 
     expect(harness.core.dropped).toBe(before + 1);
     expect(sent).toMatchObject([
@@ -140,34 +140,34 @@ describe('an acknowledgment', () => {
   });
 
   it('does not trigger a leadership transfer while the target is still lagging', () => {
-    const harness = settledLeader();
+    const harness = createStableLeader();
     harness.propose();
     harness.propose();
     harness.core.transferLeadership('c');
 
     const sent = harness.acknowledge('c', 2);
 
-    expect(ofKind(sent, 'timeoutNow')).toEqual([]);
+    expect(filterByKind(sent, 'timeoutNow')).toEqual([]);
   });
 
   it('resumes replication at the entry after a snapshot', () => {
     const snapshot = { index: 5, term: 2, voters: ['a', 'b', 'c'] };
-    const harness = new Bench({ snapshot, term: 2 });
-    harness.lead('b');
+    const harness = new Harness({ snapshot, term: 2 });
+    harness.becomeLeader('b');
     const rejection = { accepted: false, index: 5, hintIndex: 2, hintTerm: 1 } as const;
     harness.step({ kind: 'appendReply', from: 'c', to: 'a', term: 3, ...rejection });
 
     const sent = harness.acknowledge('c', 5);
 
-    expect(ofKind(sent, 'append')).toMatchObject([{ to: 'c', prevIndex: 5, prevTerm: 2 }]);
+    expect(filterByKind(sent, 'append')).toMatchObject([{ to: 'c', prevIndex: 5, prevTerm: 2 }]);
   });
 });
 
 describe('limits', () => {
   it('accepts a proposal that exactly fits maxUncommittedBytes', () => {
     // Each entry counts as its data plus 16 bytes.
-    const leaderWithRoom = settledLeader({ config: { maxUncommittedBytes: 16 + 10 + 10 } });
-    const leaderOneByteShort = settledLeader({ config: { maxUncommittedBytes: 16 + 10 + 9 } });
+    const leaderWithRoom = createStableLeader({ config: { maxUncommittedBytes: 16 + 10 + 10 } });
+    const leaderOneByteShort = createStableLeader({ config: { maxUncommittedBytes: 16 + 10 + 9 } });
 
     const results = [leaderWithRoom, leaderOneByteShort].map(({ core }) => {
       core.propose(new Uint8Array(10));
@@ -180,20 +180,20 @@ describe('limits', () => {
 
 describe('a reelected leader', () => {
   it('forgets the proposals, membership changes and transfers of its earlier term', () => {
-    const harness = settledLeader({ config: { maxUncommittedBytes: 150 } });
+    const harness = createStableLeader({ config: { maxUncommittedBytes: 150 } });
     for (let i = 0; i < 3; i += 1) harness.propose();
     harness.proposeMembership('add', 'd');
     harness.core.transferLeadership('c');
     // Another leader overwrites the uncommitted entries.
     harness.step(append('b', 2, [1, 1], [2], 2));
     harness.tick(20);
-    harness.lead('c');
+    harness.becomeLeader('c');
     harness.acknowledge('c', 3);
 
     const proposal = harness.core.propose(new Uint8Array(134));
-    harness.settle();
+    harness.drain();
     harness.acknowledge('c', 4);
-    const changeResult = harness.core.proposeMembership(change('add', 'd'));
+    const changeResult = harness.core.proposeMembership(membershipChange('add', 'd'));
 
     expect([proposal, changeResult]).toMatchObject([{ ok: true }, { ok: true }]);
   });
@@ -201,7 +201,7 @@ describe('a reelected leader', () => {
 
 describe('a leader', () => {
   it('reports failed reads when it steps down, even with no messages to send', () => {
-    const harness = settledLeader({ log: [1, 1, 1, 1, 1] });
+    const harness = createStableLeader({ log: [1, 1, 1, 1, 1] });
     harness.core.requestRead(1);
 
     harness.tick(20);
@@ -211,7 +211,7 @@ describe('a leader', () => {
   });
 
   it('stays leader without a quorum if CheckQuorum is disabled', () => {
-    const harness = settledLeader({ config: { checkQuorum: false } });
+    const harness = createStableLeader({ config: { checkQuorum: false } });
 
     harness.tick(50);
 
@@ -219,7 +219,7 @@ describe('a leader', () => {
   });
 
   it('ignores campaign() and reports that it is lost itself', () => {
-    const harness = settledLeader();
+    const harness = createStableLeader();
 
     harness.core.leaderLost('a');
 
@@ -231,29 +231,29 @@ describe('a leader', () => {
   });
 
   it('announces the commit index when its own save completes the quorum', () => {
-    const harness = settledLeader();
+    const harness = createStableLeader();
     harness.core.propose(new Uint8Array(1));
-    const { number } = harness.take();
-    harness.core.step(accept('b', 1, 2));
+    const { number } = harness.takeReady();
+    harness.core.step(appendAck('b', 1, 2));
     harness.core.saved(number);
 
-    const heartbeats = ofKind(harness.settle(), 'heartbeat');
+    const heartbeats = filterByKind(harness.drain(), 'heartbeat');
 
     expect(heartbeats.map(({ to, commit }) => `${to} ${commit}`)).toContain('b 2');
   });
 
   it('probes at the index that the follower hints', () => {
-    const harness = new Bench({ log: [1, 1, 1, 1, 1] });
-    harness.lead('b');
+    const harness = new Harness({ log: [1, 1, 1, 1, 1] });
+    harness.becomeLeader('b');
     const rejection = { accepted: false, index: 5, hintIndex: 3, hintTerm: 1 } as const;
 
     const sent = harness.step({ kind: 'appendReply', from: 'c', to: 'a', term: 2, ...rejection });
 
-    expect(ofKind(sent, 'append')).toMatchObject([{ to: 'c', prevIndex: 3 }]);
+    expect(filterByKind(sent, 'append')).toMatchObject([{ to: 'c', prevIndex: 3 }]);
   });
 
   it('restarts the transfer timeout for a new target', () => {
-    const harness = settledLeader({ config: { checkQuorum: false } });
+    const harness = createStableLeader({ config: { checkQuorum: false } });
     harness.propose();
     harness.core.transferLeadership('b');
     harness.tick(9);
@@ -265,7 +265,7 @@ describe('a leader', () => {
   });
 
   it('accepts proposals and reads on behalf of an unknown member', () => {
-    const { core } = settledLeader();
+    const { core } = createStableLeader();
 
     expect(core.propose(new Uint8Array(1), 'z')).toMatchObject({ ok: true });
     expect(core.requestRead(1, 'z')).toEqual({ ok: true });
@@ -276,11 +276,11 @@ describe('a leader', () => {
     [2 * 17 - 1, [1, 1]],
   ])('sends at most %i bytes of entries in one message', (maxAppendBytes, counts) => {
     // Each entry counts as its data plus 16 bytes.
-    const harness = settledLeader({ config: { maxAppendBytes } });
+    const harness = createStableLeader({ config: { maxAppendBytes } });
     harness.core.propose(new Uint8Array(1));
     harness.core.propose(new Uint8Array(1));
 
-    const toB = ofKind(harness.settle(), 'append').filter(({ to }) => to === 'b');
+    const toB = filterByKind(harness.drain(), 'append').filter(({ to }) => to === 'b');
 
     expect(toB.map(({ entries }) => entries.length)).toEqual(counts);
   });
@@ -289,9 +289,9 @@ describe('a leader', () => {
     [2 * 17, 2],
     [2 * 17 + 1, 3],
   ])('pauses at an in-flight limit of %i bytes after %i messages', (bytes, count) => {
-    const harness = settledLeader({ config: { maxInflightBytes: bytes } });
+    const harness = createStableLeader({ config: { maxInflightBytes: bytes } });
 
-    const sent = Array.from({ length: 5 }, () => ofKind(harness.propose(), 'append')).flat();
+    const sent = Array.from({ length: 5 }, () => filterByKind(harness.propose(), 'append')).flat();
 
     expect(sent.filter(({ to }) => to === 'b').length).toBe(count);
   });
@@ -302,14 +302,14 @@ describe('a leader', () => {
   ])(
     'counts inherited entries only if uncommitted (limit: %i bytes, accepted: %s)',
     (maxBytes, ok) => {
-      const harness = new Bench({
+      const harness = new Harness({
         log: [1, 1, 1],
         commit: 2,
         config: { maxUncommittedBytes: maxBytes },
       });
       // No entries have been applied yet.
       harness.core.campaign();
-      harness.core.step(grant('b', 2));
+      harness.core.step(voteReply('b', 2));
 
       expect(harness.core.propose(new Uint8Array(10)).ok).toBe(ok);
     },
@@ -322,7 +322,7 @@ it.each([
 ] as const)(
   'probes a live follower that is missing sent entries, after proposing %s %s',
   (kind, node, ackers, commit) => {
-    const harness = settledLeader({ voters: fourVoters, log: [1, 1, 1, 1] });
+    const harness = createStableLeader({ voters: fourVoters, log: [1, 1, 1, 1] });
     harness.proposeMembership(kind, node);
     for (const from of ackers) harness.acknowledge(from, 6);
 
@@ -338,8 +338,8 @@ describe('a snapshot', () => {
   const snapshot = { index: 5, term: 2, voters: ['a', 'b', 'c'] };
 
   it('is not sent again when the follower acknowledges an earlier index', () => {
-    const harness = new Bench({ snapshot, term: 2 });
-    harness.lead('b');
+    const harness = new Harness({ snapshot, term: 2 });
+    harness.becomeLeader('b');
     const rejection = { accepted: false, index: 5, hintIndex: 2, hintTerm: 1 } as const;
 
     const sent = harness.step({ kind: 'appendReply', from: 'c', to: 'a', term: 3, ...rejection });
@@ -349,7 +349,7 @@ describe('a snapshot', () => {
   });
 
   it('is not sent to an unreachable member until it replies again', () => {
-    const harness = settledLeader();
+    const harness = createStableLeader();
     for (let i = 0; i < 20; i += 1) {
       harness.tick(1);
       harness.step(heartbeatReply('b', 1, 0));
@@ -363,7 +363,7 @@ describe('a snapshot', () => {
     const afterReturn = harness.step(heartbeatReply('c', 1, 0));
 
     expect(
-      [whileDown, afterReturn].map((sent) => ofKind(sent, 'snapshot').map(({ to }) => to)),
+      [whileDown, afterReturn].map((sent) => filterByKind(sent, 'snapshot').map(({ to }) => to)),
     ).toEqual([[], ['c']]);
   });
 });
@@ -375,7 +375,7 @@ describe('isLeaving', () => {
   ] as const)(
     'is true only for non-members and members with a pending removal (%s c)',
     (kind, expected) => {
-      const harness = settledLeader();
+      const harness = createStableLeader();
       harness.proposeMembership(kind, 'c');
       harness.propose();
 
@@ -385,7 +385,7 @@ describe('isLeaving', () => {
 });
 
 it('rejects a leadership transfer to itself or to a non-member', () => {
-  const { core } = settledLeader();
+  const { core } = createStableLeader();
 
   expect(['a', 'z'].map((to) => core.transferLeadership(to))).toMatchObject([
     { reason: 'not-a-voter' },
@@ -399,17 +399,17 @@ it.each([
 ])(
   'counts the context of a membership change toward the limit (limit: %i bytes, accepted: %s)',
   (maxUncommittedBytes, ok) => {
-    const { core } = settledLeader({ config: { maxUncommittedBytes } });
+    const { core } = createStableLeader({ config: { maxUncommittedBytes } });
     core.propose(new Uint8Array(10));
 
-    expect(core.proposeMembership({ ...change('add', 'd'), context: new Uint8Array(6) }).ok).toBe(
-      ok,
-    );
+    expect(
+      core.proposeMembership({ ...membershipChange('add', 'd'), context: new Uint8Array(6) }).ok,
+    ).toBe(ok);
   },
 );
 
 it('starts with the commit index of its snapshot', () => {
   const snapshot = { index: 5, term: 1, voters: ['a', 'b', 'c'] };
 
-  expect(new Bench({ snapshot, log: [1] }).core.commit).toBe(5);
+  expect(new Harness({ snapshot, log: [1] }).core.commit).toBe(5);
 });

@@ -1,30 +1,30 @@
 // Tests for learners, which receive the log but do not vote (dissertation 4.2.1, etcd's learners).
 import { describe, expect, it } from 'vitest';
 import {
-  Bench,
+  Harness,
   append,
-  askVote,
-  change,
+  voteRequest,
+  membershipChange,
   heartbeat,
   heartbeatReply,
-  ofKind,
-  settledLeader,
+  filterByKind,
+  createStableLeader,
 } from './support/bench.js';
-import type { BenchOptions } from './support/bench.js';
+import type { HarnessOptions } from './support/bench.js';
 
 /** Creates leader "a" with the given voters and learner "l". All of its entries are committed. */
 function createLeaderWithLearner(
   voters = ['a', 'b', 'c'],
-  config: BenchOptions['config'] = {},
-): Bench {
+  config: HarnessOptions['config'] = {},
+): Harness {
   const snapshot = { index: 1, term: 1, voters, learners: ['l'] };
-  return settledLeader({ snapshot, config });
+  return createStableLeader({ snapshot, config });
 }
 
 describe('a leader with a learner', () => {
   it('adds a learner when the entry commits, and then replicates to it', () => {
-    const harness = new Bench({ term: 1 });
-    harness.lead('b');
+    const harness = new Harness({ term: 1 });
+    harness.becomeLeader('b');
     harness.acknowledge('b', 1);
     harness.proposeMembership('addLearner', 'l');
     const before = [...harness.core.learners];
@@ -33,14 +33,14 @@ describe('a leader with a learner', () => {
 
     expect([before, [...harness.core.learners]]).toEqual([[], ['l']]);
     expect([...harness.core.voters]).toEqual(['a', 'b', 'c']);
-    expect(ofKind(sent, 'append').map(({ to }) => to)).toContain('l');
+    expect(filterByKind(sent, 'append').map(({ to }) => to)).toContain('l');
   });
 
   it("does not count a learner's read request toward the quorum", () => {
     const harness = createLeaderWithLearner(undefined, { askerConfirms: true });
     harness.core.requestRead(7, 'l');
 
-    harness.settle();
+    harness.drain();
 
     expect(harness.reads).toEqual([]);
   });
@@ -59,7 +59,7 @@ describe('a leader with a learner', () => {
   it("does not confirm a read on a learner's heartbeat reply", () => {
     const harness = createLeaderWithLearner();
     harness.core.requestRead(7);
-    const [{ readRound } = { readRound: 0 }] = ofKind(harness.settle(), 'heartbeat');
+    const [{ readRound } = { readRound: 0 }] = filterByKind(harness.drain(), 'heartbeat');
 
     harness.step(heartbeatReply('l', harness.core.term, readRound));
     const afterLearnerReply = harness.reads.length;
@@ -84,7 +84,7 @@ describe('a leader with a learner', () => {
     harness.propose();
 
     harness.core.requestRead(7);
-    harness.settle();
+    harness.drain();
 
     expect(harness.core.commit).toBe(3);
     expect(harness.reads).toEqual([{ id: 7, index: 3 }]);
@@ -97,7 +97,7 @@ describe('a leader with a learner', () => {
     const result = harness.core.transferLeadership('l');
 
     expect(result).toMatchObject({ ok: false, reason: 'not-a-voter' });
-    expect(harness.settle()).toEqual([]);
+    expect(harness.drain()).toEqual([]);
   });
 
   it('promotes a learner with an add change, and then counts its acknowledgments', () => {
@@ -114,7 +114,9 @@ describe('a leader with a learner', () => {
   });
 
   it('rejects demoting a voter to a learner', () => {
-    const result = createLeaderWithLearner().core.proposeMembership(change('addLearner', 'b'));
+    const result = createLeaderWithLearner().core.proposeMembership(
+      membershipChange('addLearner', 'b'),
+    );
 
     expect(result).toMatchObject({ ok: false, reason: 'already-a-voter' });
   });
@@ -139,7 +141,7 @@ describe('a leader with a learner', () => {
 
   it('passes the learners to a new member in a snapshot', () => {
     const meta = { index: 5, term: 1, voters: ['b', 'c'], learners: ['a', 'l'] };
-    const harness = new Bench({ voters: [] });
+    const harness = new Harness({ voters: [] });
 
     harness.step({ kind: 'snapshot', from: 'b', to: 'a', term: 1, meta });
 
@@ -151,16 +153,16 @@ describe('a learner', () => {
   const snapshot = { index: 1, term: 1, voters: ['b', 'c'], learners: ['a'] };
 
   it('does not campaign on a timeout, a lost leader or timeoutNow', () => {
-    const harness = new Bench({ snapshot, config: { preVote: true } });
+    const harness = new Harness({ snapshot, config: { preVote: true } });
     harness.step(heartbeat('b', 1));
 
     const afterTimeoutNow = harness.step({ kind: 'timeoutNow', from: 'b', to: 'a', term: 1 });
     harness.core.leaderLost('b');
-    const afterLeaderLost = harness.settle();
+    const afterLeaderLost = harness.drain();
     const afterTimeout = harness.tick(100);
     harness.core.campaign();
 
-    expect([...afterTimeoutNow, ...afterLeaderLost, ...afterTimeout, ...harness.settle()]).toEqual(
+    expect([...afterTimeoutNow, ...afterLeaderLost, ...afterTimeout, ...harness.drain()]).toEqual(
       [],
     );
     expect(harness.readys.filter(({ wake }) => wake !== undefined)).toEqual([]);
@@ -168,21 +170,25 @@ describe('a learner', () => {
   });
 
   it('grants votes, because it may have been promoted without knowing', () => {
-    const harness = new Bench({ snapshot });
+    const harness = new Harness({ snapshot });
 
-    const replies = harness.step(askVote('b', 2, [1, 1]));
+    const replies = harness.step(voteRequest('b', 2, [1, 1]));
 
     expect(replies).toMatchObject([{ kind: 'voteReply', to: 'b', granted: true }]);
   });
 
   it('campaigns once its promotion is committed', () => {
-    const harness = new Bench({ snapshot });
+    const harness = new Harness({ snapshot });
     const [entry] = append('b', 1, [1, 1], [1]).entries;
-    const promotion = { ...entry!, kind: 'membership', change: change('add', 'a') } as const;
+    const promotion = {
+      ...entry!,
+      kind: 'membership',
+      change: membershipChange('add', 'a'),
+    } as const;
     harness.step({ ...append('b', 1, [1, 1], [], 2), entries: [promotion] });
 
     const sent = harness.tick(20);
 
-    expect(ofKind(sent, 'voteRequest').map(({ to }) => to)).toEqual(['b', 'c']);
+    expect(filterByKind(sent, 'voteRequest').map(({ to }) => to)).toEqual(['b', 'c']);
   });
 });

@@ -11,7 +11,7 @@ class Model {
   entries: Entry[] = [];
   first = 1;
   commit = 0;
-  handed = 0;
+  submitted = 0;
   stable = 0;
   snapshotIndex = 0;
   snapshotTerm = 0;
@@ -63,18 +63,18 @@ function applyStep(log: Log, model: Model, step: Step, term: number): void {
       if (index > model.last) return;
       log.truncateFrom(index, model.commit);
       model.entries.length = index - 1;
-      model.handed = Math.min(model.handed, index - 1);
+      model.submitted = Math.min(model.submitted, index - 1);
       model.stable = Math.min(model.stable, index - 1);
       push();
       break;
     }
     case 'take':
-      expect(log.takeUnhanded()).toEqual(model.entries.slice(model.handed));
-      model.handed = model.last;
+      expect(log.takeUnsubmitted()).toEqual(model.entries.slice(model.submitted));
+      model.submitted = model.last;
       break;
     case 'save':
-      log.markStable(model.handed);
-      model.stable = model.handed;
+      log.markStable(model.submitted);
+      model.stable = model.submitted;
       break;
     case 'commit':
       model.commit = Math.max(model.commit, model.stable - 2);
@@ -83,7 +83,7 @@ function applyStep(log: Log, model: Model, step: Step, term: number): void {
       const index = model.last + 3;
       log.restore({ index, term, voters: ['a'] });
       while (model.entries.length < index) model.entries.push(entry(model.last + 1, term));
-      Object.assign(model, { first: index + 1, handed: index, stable: index, commit: index });
+      Object.assign(model, { first: index + 1, submitted: index, stable: index, commit: index });
       Object.assign(model, { snapshotIndex: index, snapshotTerm: term });
       break;
     }
@@ -102,11 +102,11 @@ function applyStep(log: Log, model: Model, step: Step, term: number): void {
 }
 
 function expectMatchesModel(log: Log, model: Model): void {
-  expect([log.firstIndex, log.lastIndex, log.stableIndex, log.handedIndex]).toEqual([
+  expect([log.firstIndex, log.lastIndex, log.stableIndex, log.submittedIndex]).toEqual([
     model.first,
     model.last,
     model.stable,
-    model.handed,
+    model.submitted,
   ]);
   for (let index = 0; index <= model.last + 2; index += 1) {
     expect(log.term(index), `term of ${index}`).toBe(model.term(index));

@@ -2,7 +2,7 @@
 // log.property.test.ts.
 import { describe, expect, it } from 'vitest';
 import { Log, entryBytes } from '../src/log.js';
-import { change, entry } from './support/bench.js';
+import { membershipChange, entry } from './support/bench.js';
 
 const entries = (from: number, to: number) =>
   Array.from({ length: to - from + 1 }, (_, i) => entry(from + i, 1, new Uint8Array(10)));
@@ -131,7 +131,7 @@ describe('submitted and stable indexes', () => {
   const createPartlySavedLog = (): Log => {
     const log = new Log(snapshot(0, 0), distinctEntries(1, 3));
     for (const logEntry of distinctEntries(4, 5)) log.push(logEntry);
-    log.takeUnhanded();
+    log.takeUnsubmitted();
     for (const logEntry of distinctEntries(6, 7)) log.push(logEntry);
     return log;
   };
@@ -146,8 +146,8 @@ describe('submitted and stable indexes', () => {
 
     log.truncateFrom(from, 0);
 
-    expect([log.stableIndex, log.handedIndex]).toEqual([stable, submitted]);
-    expect(indexes(log.takeUnhanded())).toEqual(unsubmitted);
+    expect([log.stableIndex, log.submittedIndex]).toEqual([stable, submitted]);
+    expect(indexes(log.takeUnsubmitted())).toEqual(unsubmitted);
   });
 
   it.each([
@@ -166,8 +166,8 @@ describe('submitted and stable indexes', () => {
   it('submits each entry only once', () => {
     const log = createPartlySavedLog();
 
-    expect(indexes(log.takeUnhanded())).toEqual([6, 7]);
-    expect(log.takeUnhanded()).toEqual([]);
+    expect(indexes(log.takeUnsubmitted())).toEqual([6, 7]);
+    expect(log.takeUnsubmitted()).toEqual([]);
   });
 });
 
@@ -241,7 +241,7 @@ describe('Log.tailStart', () => {
 });
 
 it('includes the context in the size of a membership entry', () => {
-  const addChange = { ...change('add', 'b'), context: new Uint8Array(10) };
+  const addChange = { ...membershipChange('add', 'b'), context: new Uint8Array(10) };
   const logEntry = { ...entry(1, 1), kind: 'membership', change: addChange } as const;
 
   expect(entryBytes(logEntry)).toBe(16 + 64 + 10);

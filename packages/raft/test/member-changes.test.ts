@@ -3,13 +3,13 @@
 import { describe, expect, it } from 'vitest';
 import type { Entry, MembershipChange, Message } from '../src/index.js';
 import {
-  Bench,
-  accept,
+  Harness,
+  appendAck,
   append,
-  change,
+  membershipChange,
   heartbeatReply,
-  ofKind,
-  settledLeader,
+  filterByKind,
+  createStableLeader,
 } from './support/bench.js';
 
 function changeEntry(
@@ -18,14 +18,20 @@ function changeEntry(
   kind: MembershipChange['kind'],
   node: string,
 ): Entry {
-  return { index, term, kind: 'membership', data: new Uint8Array(0), change: change(kind, node) };
+  return {
+    index,
+    term,
+    kind: 'membership',
+    data: new Uint8Array(0),
+    change: membershipChange(kind, node),
+  };
 }
 
 /** Creates follower "a" of leader b in a three-voter cluster, with the given changes committed. */
 function createFollower(
   ...changes: readonly (readonly [MembershipChange['kind'], string])[]
-): Bench {
-  const harness = new Bench({ term: 1 });
+): Harness {
+  const harness = new Harness({ term: 1 });
   const entries = changes.map(([kind, node], i) => changeEntry(i + 1, 1, kind, node));
   harness.step({ ...append('b', 1, [0, 0], [], entries.length), entries });
   return harness;
@@ -42,25 +48,29 @@ describe('membership changes', () => {
   });
 
   it('accepts the next change as soon as the previous one is applied', () => {
-    const harness = settledLeader();
+    const harness = createStableLeader();
     harness.proposeMembership('add', 'd');
     harness.acknowledge('b', 2);
     harness.acknowledge('c', 2);
 
-    expect(harness.core.proposeMembership(change('add', 'e'))).toMatchObject({ ok: true });
+    expect(harness.core.proposeMembership(membershipChange('add', 'e'))).toMatchObject({
+      ok: true,
+    });
   });
 
   it('does not block a new leader with a change that an earlier leader committed', () => {
     const harness = createFollower(['add', 'd']);
     harness.tick(20);
-    harness.lead('b', 'c');
+    harness.becomeLeader('b', 'c');
     for (const from of ['b', 'c']) harness.acknowledge(from, 2);
 
-    expect(harness.core.proposeMembership(change('remove', 'd'))).toMatchObject({ ok: true });
+    expect(harness.core.proposeMembership(membershipChange('remove', 'd'))).toMatchObject({
+      ok: true,
+    });
   });
 
   it('keeps the replication progress of a promoted learner', () => {
-    const harness = settledLeader();
+    const harness = createStableLeader();
     harness.proposeMembership('addLearner', 'd');
     for (const from of ['b', 'c']) harness.acknowledge(from, 2);
     harness.acknowledge('d', 2);
@@ -74,7 +84,7 @@ describe('membership changes', () => {
   it('lets a single voter update itself but not remove itself', () => {
     const kinds = ['update', 'remove'] as const;
     const results = kinds.map((kind) =>
-      settledLeader({ voters: ['a'] }).core.proposeMembership(change(kind, 'a')),
+      createStableLeader({ voters: ['a'] }).core.proposeMembership(membershipChange(kind, 'a')),
     );
 
     expect(results).toMatchObject([{ ok: true }, { reason: 'last-voter' }]);
@@ -83,9 +93,9 @@ describe('membership changes', () => {
   it('rejects a change that would exceed maxUncommittedBytes', () => {
     // A change counts as its context plus 64 bytes. The preceding command counts as 16 + 10 bytes.
     const results = [26 + 64, 26 + 63].map((maxUncommittedBytes) => {
-      const { core } = settledLeader({ config: { maxUncommittedBytes } });
+      const { core } = createStableLeader({ config: { maxUncommittedBytes } });
       core.propose(new Uint8Array(10));
-      return core.proposeMembership(change('add', 'd'));
+      return core.proposeMembership(membershipChange('add', 'd'));
     });
 
     expect(results).toMatchObject([{ ok: true }, { reason: 'too-much-uncommitted' }]);
@@ -94,17 +104,17 @@ describe('membership changes', () => {
 
 describe('a removed member', () => {
   const heartbeatCommits = (sent: readonly Message[]): unknown =>
-    ofKind(sent, 'heartbeat').map(({ to, commit }) => `${to} ${commit}`);
+    filterByKind(sent, 'heartbeat').map(({ to, commit }) => `${to} ${commit}`);
 
   it('is notified once it has the removal entry, with a commit index capped at its log', () => {
-    const harness = settledLeader();
+    const harness = createStableLeader();
     harness.proposeMembership('remove', 'c');
     harness.propose();
     harness.acknowledge('b', 3);
 
-    const afterEarlierAck = harness.step(accept('c', 1, 1));
-    const afterRejection = harness.step({ ...accept('c', 1, 2), accepted: false } as Message);
-    const afterAck = harness.step(accept('c', 1, 2));
+    const afterEarlierAck = harness.step(appendAck('c', 1, 1));
+    const afterRejection = harness.step({ ...appendAck('c', 1, 2), accepted: false } as Message);
+    const afterAck = harness.step(appendAck('c', 1, 2));
 
     expect([afterEarlierAck, afterRejection]).toEqual([[], []]);
     expect(heartbeatCommits(afterAck)).toEqual(['c 2']);
@@ -112,10 +122,10 @@ describe('a removed member', () => {
 
   it('stops being the transfer target, while a transfer to another member continues', () => {
     const [removedTarget, remainingTarget] = ['c', 'b'].map((target) => {
-      const harness = settledLeader();
-      harness.core.proposeMembership(change('remove', 'c'));
+      const harness = createStableLeader();
+      harness.core.proposeMembership(membershipChange('remove', 'c'));
       harness.core.transferLeadership(target);
-      harness.settle();
+      harness.drain();
       harness.acknowledge(target === 'c' ? 'b' : 'c', 2);
       return harness.core.status().transferee;
     });
@@ -126,7 +136,7 @@ describe('a removed member', () => {
   it('can lead again after it is re-added', () => {
     const harness = createFollower(['remove', 'a'], ['add', 'a']);
     harness.tick(20);
-    harness.lead('b', 'c');
+    harness.becomeLeader('b', 'c');
 
     expect(harness.core.propose(new Uint8Array(1))).toMatchObject({ ok: true });
   });
@@ -134,9 +144,9 @@ describe('a removed member', () => {
 
 describe('a removed leader', () => {
   it('steps down only after a majority confirms the removal round, not an earlier read round', () => {
-    const harness = settledLeader();
+    const harness = createStableLeader();
     harness.core.requestRead(1);
-    const [{ readRound } = { readRound: 0 }] = ofKind(harness.settle(), 'heartbeat');
+    const [{ readRound } = { readRound: 0 }] = filterByKind(harness.drain(), 'heartbeat');
     harness.proposeMembership('remove', 'a');
     const sent = harness.acknowledge('b', 2);
 
@@ -149,7 +159,7 @@ describe('a removed leader', () => {
   });
 
   it('steps down in the same term if no follower replies', () => {
-    const harness = settledLeader({ config: { checkQuorum: false } });
+    const harness = createStableLeader({ config: { checkQuorum: false } });
     harness.proposeMembership('remove', 'a');
     harness.acknowledge('b', 2);
 
@@ -159,7 +169,7 @@ describe('a removed leader', () => {
   });
 
   it('announces its removal again after being re-added and removed a second time', () => {
-    const harness = settledLeader();
+    const harness = createStableLeader();
     harness.proposeMembership('remove', 'a');
     harness.acknowledge('b', 2);
     harness.tick(5);
@@ -167,12 +177,12 @@ describe('a removed leader', () => {
     const entries = [changeEntry(3, 2, 'add', 'a')];
     harness.step({ ...append('b', 2, [2, 1], [], 3), entries });
     harness.tick(20);
-    harness.lead('b', 'c');
+    harness.becomeLeader('b', 'c');
     const { lastIndex, term } = harness.core.status();
     harness.acknowledge('b', lastIndex);
     harness.proposeMembership('remove', 'a');
 
-    const [{ readRound } = { readRound: 0 }] = ofKind(
+    const [{ readRound } = { readRound: 0 }] = filterByKind(
       harness.acknowledge('b', lastIndex + 1),
       'heartbeat',
     ).filter((message) => message.readRound > 0);

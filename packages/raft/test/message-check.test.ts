@@ -3,11 +3,11 @@ import { describe, expect, it } from 'vitest';
 import type { Message } from '../src/index.js';
 import { isWellFormed } from '../src/message-check.js';
 import {
-  accept,
+  appendAck,
   append,
-  askVote,
+  voteRequest,
   entry,
-  grant,
+  voteReply,
   heartbeat,
   heartbeatReply,
 } from './support/bench.js';
@@ -22,10 +22,10 @@ function snapshotMessage(term: number, meta: Partial<Snapshot['meta']> = {}): Sn
 }
 
 const minimalMessages: readonly Message[] = [
-  askVote('b', 1, [0, 0]),
-  grant('b', 1),
+  voteRequest('b', 1, [0, 0]),
+  voteReply('b', 1),
   append('b', 1, [0, 0], []),
-  accept('b', 1, 0),
+  appendAck('b', 1, 0),
   heartbeat('b', 1),
   heartbeatReply('b', 1, 0),
   snapshotMessage(1),
@@ -100,7 +100,7 @@ it('rejects an append whose prevTerm exceeds its term', () => {
 });
 
 it('rejects a message of an unknown kind', () => {
-  expect(isWellFormed({ ...grant('b', 1), kind: 'gossip' } as unknown as Message)).toBe(false);
+  expect(isWellFormed({ ...voteReply('b', 1), kind: 'gossip' } as unknown as Message)).toBe(false);
 });
 
 it('rejects a first entry with term 0', () => {

@@ -4,29 +4,29 @@ import { describe, expect, it } from 'vitest';
 import { RaftNode, defaultConfig } from '../src/index.js';
 import type { RaftError, SnapshotMeta } from '../src/index.js';
 import {
-  Bench,
-  accept,
+  Harness,
+  appendAck,
   append,
-  askVote,
-  change,
+  voteRequest,
+  membershipChange,
   entry,
-  grant,
+  voteReply,
   heartbeat,
-  ofKind,
-  settledLeader,
+  filterByKind,
+  createStableLeader,
 } from './support/bench.js';
 
 const voters = ['a', 'b', 'c'];
 
 describe('Ready', () => {
   it('is numbered consecutively from 1', () => {
-    const harness = new Bench();
+    const harness = new Harness();
 
-    expect([1, 2, 3].map(() => harness.take().number)).toEqual([1, 2, 3]);
+    expect([1, 2, 3].map(() => harness.takeReady().number)).toEqual([1, 2, 3]);
   });
 
   it('saves a vote before sending it, even in the current term', () => {
-    const ready = new Bench({ term: 1 }).stepUnsaved(askVote('b', 1, [0, 0]));
+    const ready = new Harness({ term: 1 }).stepUnsaved(voteRequest('b', 1, [0, 0]));
 
     expect(ready).toMatchObject({
       mustSync: true,
@@ -38,7 +38,7 @@ describe('Ready', () => {
   });
 
   it('includes a new commit index without requiring a sync', () => {
-    const harness = new Bench({ log: [1] });
+    const harness = new Harness({ log: [1] });
     harness.step(heartbeat('b', 1));
 
     const ready = harness.stepUnsaved(heartbeat('b', 1, 1));
@@ -57,18 +57,20 @@ describe('Ready', () => {
   ])(
     'respects maxCommittedBytes %s by applying %s of three entries',
     (maxCommittedBytes, count) => {
-      const harness = new Bench({ log: [1, 1, 1], commit: 3, config: { maxCommittedBytes } });
+      const harness = new Harness({ log: [1, 1, 1], commit: 3, config: { maxCommittedBytes } });
 
-      expect(harness.take().committed.map(({ index }) => index)).toEqual([1, 2, 3].slice(0, count));
+      expect(harness.takeReady().committed.map(({ index }) => index)).toEqual(
+        [1, 2, 3].slice(0, count),
+      );
     },
   );
 });
 
 describe('RaftNode.saved', () => {
-  const stableIndexOf = (harness: Bench): number => harness.core.status().stableIndex;
+  const stableIndexOf = (harness: Harness): number => harness.core.status().stableIndex;
 
   it('marks the entries of that Ready and all earlier ones as stable', () => {
-    const harness = new Bench({ term: 1 });
+    const harness = new Harness({ term: 1 });
     const readys = [
       harness.stepUnsaved(append('b', 1, [0, 0], [1, 1])),
       harness.stepUnsaved(append('b', 1, [2, 1], [1, 1])),
@@ -85,22 +87,26 @@ describe('RaftNode.saved', () => {
   });
 
   it('does not release a membership change until the Ready with its commit is saved', () => {
-    const harness = new Bench({ term: 1 });
-    const addEntry = { ...entry(2, 1), kind: 'membership' as const, change: change('add', 'd') };
+    const harness = new Harness({ term: 1 });
+    const addEntry = {
+      ...entry(2, 1),
+      kind: 'membership' as const,
+      change: membershipChange('add', 'd'),
+    };
     const entries = [entry(1, 1), addEntry, entry(3, 1)];
     const firstReady = harness.stepUnsaved({ ...append('b', 1, [0, 0], [], 1), entries });
     const secondReady = harness.stepUnsaved(heartbeat('b', 1, 2));
 
     harness.core.saved(firstReady.number);
-    const afterFirstSave = harness.take().committed.map(({ index }) => index);
+    const afterFirstSave = harness.takeReady().committed.map(({ index }) => index);
     harness.core.saved(secondReady.number);
-    const afterSecondSave = harness.take().committed.map(({ index }) => index);
+    const afterSecondSave = harness.takeReady().committed.map(({ index }) => index);
 
     expect([afterFirstSave, afterSecondSave]).toEqual([[1], [2]]);
   });
 
   it('does not commit on a follower that considers itself the only voter', () => {
-    const harness = new Bench({ voters: ['a'] });
+    const harness = new Harness({ voters: ['a'] });
 
     harness.step(append('z', 5, [0, 0], [5]));
 
@@ -108,10 +114,14 @@ describe('RaftNode.saved', () => {
   });
 
   it('does not win a later term with more voters using a solo vote from an earlier term', () => {
-    const harness = new Bench({ voters: ['a'] });
+    const harness = new Harness({ voters: ['a'] });
     harness.core.campaign();
-    const soloReady = harness.take();
-    const addEntry = { ...entry(1, 2), kind: 'membership' as const, change: change('add', 'b') };
+    const soloReady = harness.takeReady();
+    const addEntry = {
+      ...entry(1, 2),
+      kind: 'membership' as const,
+      change: membershipChange('add', 'b'),
+    };
     harness.stepUnsaved({ ...append('b', 2, [0, 0], [], 1), entries: [addEntry] });
     harness.core.campaign();
 
@@ -121,9 +131,9 @@ describe('RaftNode.saved', () => {
   });
 
   it('does not elect a single voter that has become a follower meanwhile', () => {
-    const harness = new Bench({ voters: ['a'] });
+    const harness = new Harness({ voters: ['a'] });
     harness.core.campaign();
-    const soloReady = harness.take();
+    const soloReady = harness.takeReady();
     harness.core.step(heartbeat('z', 1));
 
     harness.core.saved(soloReady.number);
@@ -133,13 +143,13 @@ describe('RaftNode.saved', () => {
 });
 
 describe('transport reports', () => {
-  const appendsSentTo = (harness: Bench, node: string): unknown[] =>
-    ofKind(harness.settle(), 'append')
+  const appendsSentTo = (harness: Harness, node: string): unknown[] =>
+    filterByKind(harness.drain(), 'append')
       .filter(({ to }) => to === node)
       .map(({ prevIndex, entries }) => [prevIndex, entries.length]);
 
   it('resends entries that may have been lost with a connection', () => {
-    const harness = settledLeader();
+    const harness = createStableLeader();
     harness.propose();
 
     harness.core.reportUnreachable('b');
@@ -154,16 +164,16 @@ describe('transport reports', () => {
     [false, 1],
   ])('resumes probing after a snapshot transfer (succeeded: %s)', (succeeded, next) => {
     const snapshot: SnapshotMeta = { index: 5, term: 1, voters };
-    const harness = new Bench({ snapshot });
-    harness.lead('b');
+    const harness = new Harness({ snapshot });
+    harness.becomeLeader('b');
     const { term } = harness.core;
-    const rejection = { ...accept('c', term, 5), accepted: false };
+    const rejection = { ...appendAck('c', term, 5), accepted: false };
     const sent = harness.step(rejection);
     const before = harness.core.status().progress.get('c');
 
     harness.core.reportSnapshot('c', succeeded);
 
-    expect(ofKind(sent, 'snapshot')).toMatchObject([{ to: 'c', meta: snapshot }]);
+    expect(filterByKind(sent, 'snapshot')).toMatchObject([{ to: 'c', meta: snapshot }]);
     expect(before).toMatchObject({ state: 'snapshot' });
     expect(harness.core.status().progress.get('c')).toMatchObject({ state: 'probe', next });
     expect(harness.core.hasReady()).toBe(false);
@@ -172,27 +182,27 @@ describe('transport reports', () => {
 
 describe('messages of another term or role', () => {
   it('does not count a vote from a later term', () => {
-    const harness = new Bench();
+    const harness = new Harness();
     harness.campaign();
 
-    harness.step(grant('b', 5));
+    harness.step(voteReply('b', 5));
 
     expect([harness.core.role, harness.core.term]).toEqual(['follower', 5]);
   });
 
   it('does not notify removed members after stepping down', () => {
-    const harness = settledLeader();
+    const harness = createStableLeader();
     harness.proposeMembership('remove', 'c');
     harness.acknowledge('b', 2);
     harness.tickUntil(() => harness.core.role !== 'leader');
-    harness.settle();
+    harness.drain();
 
     expect([harness.core.term, harness.acknowledge('c', 2)]).toEqual([1, []]);
   });
 });
 
 it('keeps a membership change pending until that entry is applied', () => {
-  const harness = settledLeader();
+  const harness = createStableLeader();
   harness.propose();
   harness.proposeMembership('add', 'd');
 
@@ -206,14 +216,14 @@ it('keeps a membership change pending until that entry is applied', () => {
 
 it('reports each index separately in its status', () => {
   const snapshot: SnapshotMeta = { index: 20, term: 2, voters };
-  const harness = new Bench({ snapshot, log: [3, 3, 3], config: { maxCommittedBytes: 1 } });
-  harness.lead('b');
+  const harness = new Harness({ snapshot, log: [3, 3, 3], config: { maxCommittedBytes: 1 } });
+  harness.becomeLeader('b');
   harness.propose();
-  harness.core.step(accept('b', 4, 24));
-  harness.core.proposeMembership(change('update', 'b'));
-  harness.take();
+  harness.core.step(appendAck('b', 4, 24));
+  harness.core.proposeMembership(membershipChange('update', 'b'));
+  harness.takeReady();
   harness.core.propose(new Uint8Array(1));
-  harness.take();
+  harness.takeReady();
   harness.core.propose(new Uint8Array(1));
 
   expect(harness.core.status()).toMatchObject({
@@ -237,8 +247,8 @@ it.each([
 ])(
   'compacts to a tail of at most %s entries and %s bytes, starting at entry %s',
   (count, bytes, firstIndex) => {
-    const harness = new Bench({ log: [1, 1, 2, 2, 3], commit: 4 });
-    harness.settle();
+    const harness = new Harness({ log: [1, 1, 2, 2, 3], commit: 4 });
+    harness.drain();
     const { core } = harness;
 
     core.compact({ index: 4, term: 2, voters }, core.tailStart(4, count, bytes));
@@ -249,7 +259,7 @@ it.each([
 );
 
 it('holds the leader lease for one election timeout after a heartbeat', () => {
-  const harness = new Bench({ term: 1 });
+  const harness = new Harness({ term: 1 });
   const before = harness.core.inLease;
   harness.step(heartbeat('b', 1));
   const afterHeartbeat = harness.core.inLease;

@@ -3,31 +3,31 @@
 import { describe, expect, it } from 'vitest';
 import { seededPrng } from '@corral/kit';
 import {
-  Bench,
-  accept,
+  Harness,
+  appendAck,
   append,
-  askVote,
+  voteRequest,
   entry,
-  grant,
+  voteReply,
   heartbeat,
-  ofKind,
+  filterByKind,
 } from './support/bench.js';
 import type { Message } from '../src/index.js';
 
 const staleMessages: readonly Message[] = [
   append('b', 1, [0, 0], [1]),
   heartbeat('b', 1),
-  grant('b', 1),
-  accept('b', 1, 1),
+  voteReply('b', 1),
+  appendAck('b', 1, 1),
 ];
 
 describe('5.1 terms', () => {
   it.each(['follower', 'candidate', 'leader'] as const)(
     'makes a %s adopt a higher term',
     (role) => {
-      const harness = new Bench();
+      const harness = new Harness();
       if (role !== 'follower') harness.core.campaign();
-      if (role === 'leader') harness.lead('b');
+      if (role === 'leader') harness.becomeLeader('b');
 
       harness.step(append('c', 9, [0, 0], []));
 
@@ -40,7 +40,7 @@ describe('5.1 terms', () => {
   );
 
   it.each(staleMessages)('leaves the state unchanged on a $kind from an older term', (message) => {
-    const harness = new Bench({ log: [2, 2] });
+    const harness = new Harness({ log: [2, 2] });
     const before = harness.core.status();
 
     harness.step(message);
@@ -49,7 +49,7 @@ describe('5.1 terms', () => {
   });
 
   it('tells a leader of an older term about the current term', () => {
-    const harness = new Bench({ term: 5 });
+    const harness = new Harness({ term: 5 });
 
     const sent = harness.step(heartbeat('b', 3));
 
@@ -57,9 +57,9 @@ describe('5.1 terms', () => {
   });
 
   it('rejects a vote request from an older term with the current term', () => {
-    const harness = new Bench({ term: 5 });
+    const harness = new Harness({ term: 5 });
 
-    const sent = harness.step(askVote('b', 3, [9, 3]));
+    const sent = harness.step(voteRequest('b', 3, [9, 3]));
 
     expect(sent).toMatchObject([{ kind: 'voteReply', term: 5, granted: false }]);
   });
@@ -67,33 +67,33 @@ describe('5.1 terms', () => {
 
 describe('5.2 leader election', () => {
   it('starts as a follower without a leader', () => {
-    const { core } = new Bench();
+    const { core } = new Harness();
 
     expect([core.role, core.leader]).toEqual(['follower', undefined]);
   });
 
   it('sends a heartbeat to every follower at each interval', () => {
-    const harness = new Bench({ config: { heartbeatTicks: 3 } });
-    harness.lead('b');
+    const harness = new Harness({ config: { heartbeatTicks: 3 } });
+    harness.becomeLeader('b');
 
-    const beforeInterval = ofKind(harness.tick(2), 'heartbeat');
-    const atInterval = ofKind(harness.tick(1), 'heartbeat');
+    const beforeInterval = filterByKind(harness.tick(2), 'heartbeat');
+    const atInterval = filterByKind(harness.tick(1), 'heartbeat');
 
     expect([beforeInterval.length, atInterval.map(({ to }) => to)]).toEqual([0, ['b', 'c']]);
   });
 
   it('starts a new term, votes for itself and requests votes after a timeout', () => {
-    const harness = new Bench({ term: 4 });
+    const harness = new Harness({ term: 4 });
 
     harness.tickUntil(() => harness.core.role === 'candidate');
-    const sent = ofKind(harness.settle(), 'voteRequest');
+    const sent = filterByKind(harness.drain(), 'voteRequest');
 
     expect(harness.core.status()).toMatchObject({ term: 5, vote: 'a' });
     expect(sent.map(({ to, term }) => `${to} ${term}`)).toEqual(['b 5', 'c 5']);
   });
 
   it('stays a follower while heartbeats arrive', () => {
-    const harness = new Bench({ term: 1 });
+    const harness = new Harness({ term: 1 });
 
     for (let i = 0; i < 10; i += 1) {
       harness.step(heartbeat('b', 1));
@@ -105,7 +105,7 @@ describe('5.2 leader election', () => {
 
   it('spreads election timeouts evenly over [T, 2T)', () => {
     const countsByTimeout = new Map<number, number>();
-    const harness = new Bench({ config: { random: seededPrng(7) } });
+    const harness = new Harness({ config: { random: seededPrng(7) } });
     for (let i = 0; i < 1_000; i += 1) {
       const { term } = harness.core;
       const ticks = harness.tickUntil(() => harness.core.term > term);
@@ -134,11 +134,11 @@ describe('5.2 leader election', () => {
     'tallies votes among %i members: %i grants and %i rejections make a %s',
     (size, grants, rejections, role) => {
       const voters = ['a', 'b', 'c', 'd', 'e'].slice(0, size);
-      const harness = new Bench({ voters });
+      const harness = new Harness({ voters });
       harness.campaign();
       const replies = voters
         .slice(1, 1 + grants + rejections)
-        .map((id, i) => grant(id, 1, i < grants));
+        .map((id, i) => voteReply(id, 1, i < grants));
 
       for (const reply of replies.reverse()) harness.step(reply);
 
@@ -147,28 +147,32 @@ describe('5.2 leader election', () => {
   );
 
   it('counts a repeated vote once, and ignores votes from non-members', () => {
-    const harness = new Bench({ voters: ['a', 'b', 'c', 'd', 'e'] });
+    const harness = new Harness({ voters: ['a', 'b', 'c', 'd', 'e'] });
     harness.campaign();
 
-    for (const from of ['b', 'b', 'z', 'y']) harness.step(grant(from, 1));
+    for (const from of ['b', 'b', 'z', 'y']) harness.step(voteReply(from, 1));
 
     expect(harness.core.role).toBe('candidate');
   });
 
   it('votes only for the first candidate in a term', () => {
-    const harness = new Bench({ term: 1 });
+    const harness = new Harness({ term: 1 });
 
-    const replies = ['b', 'c', 'b'].flatMap((from) => harness.step(askVote(from, 2, [0, 0])));
+    const replies = ['b', 'c', 'b'].flatMap((from) => harness.step(voteRequest(from, 2, [0, 0])));
 
-    expect(ofKind(replies, 'voteReply').map(({ granted }) => granted)).toEqual([true, false, true]);
+    expect(filterByKind(replies, 'voteReply').map(({ granted }) => granted)).toEqual([
+      true,
+      false,
+      true,
+    ]);
   });
 
   it('persists a vote before replying, and remembers it after a restart', () => {
-    const harness = new Bench({ term: 1 });
+    const harness = new Harness({ term: 1 });
 
-    const ready = harness.stepUnsaved(askVote('b', 2, [0, 0]));
-    const restarted = new Bench({ term: ready.hardState!.term, vote: ready.hardState!.vote! });
-    const replies = restarted.step(askVote('c', 2, [0, 0]));
+    const ready = harness.stepUnsaved(voteRequest('b', 2, [0, 0]));
+    const restarted = new Harness({ term: ready.hardState!.term, vote: ready.hardState!.vote! });
+    const replies = restarted.step(voteRequest('c', 2, [0, 0]));
 
     expect([ready.mustSync, ready.messages, ready.messagesAfterSave.length]).toEqual([true, [], 1]);
     expect(replies).toMatchObject([{ granted: false }]);
@@ -177,7 +181,7 @@ describe('5.2 leader election', () => {
   it.each([append('b', 1, [0, 0], []), heartbeat('b', 1)])(
     'makes a candidate follow a leader of the same term ($kind)',
     (message) => {
-      const harness = new Bench();
+      const harness = new Harness();
       harness.campaign();
 
       harness.step(message);
@@ -187,7 +191,7 @@ describe('5.2 leader election', () => {
   );
 
   it('starts another term when an election times out', () => {
-    const harness = new Bench();
+    const harness = new Harness();
     harness.campaign();
 
     harness.tickUntil(() => harness.core.term === 2);
@@ -198,12 +202,12 @@ describe('5.2 leader election', () => {
 
 describe('5.3 log replication', () => {
   it('sends a new command with the index and term of the previous entry', () => {
-    const harness = new Bench({ log: [1] });
-    harness.lead('b');
+    const harness = new Harness({ log: [1] });
+    harness.becomeLeader('b');
     harness.acknowledge('b', 2);
 
     harness.core.propose(new Uint8Array([7]));
-    const sent = ofKind(harness.settle(), 'append').filter(({ to }) => to === 'b');
+    const sent = filterByKind(harness.drain(), 'append').filter(({ to }) => to === 'b');
 
     expect(sent).toMatchObject([
       { term: 2, prevIndex: 2, prevTerm: 2, entries: [{ index: 3, data: new Uint8Array([7]) }] },
@@ -222,8 +226,8 @@ describe('5.3 log replication', () => {
     'commits by majority (members: %i, followers with the entry: %i, committed: %s)',
     (size, ackCount, isCommitted) => {
       const voters = ['a', 'b', 'c', 'd', 'e'].slice(0, size);
-      const harness = new Bench({ voters });
-      harness.lead(...voters.slice(1));
+      const harness = new Harness({ voters });
+      harness.becomeLeader(...voters.slice(1));
 
       for (const from of voters.slice(1, 1 + ackCount)) harness.acknowledge(from, 1);
 
@@ -232,11 +236,11 @@ describe('5.3 log replication', () => {
   );
 
   it("counts the leader's own copy of an entry only once it is durable", () => {
-    const harness = new Bench();
+    const harness = new Harness();
     harness.campaign();
-    const ready = harness.stepUnsaved(grant('b', 1));
+    const ready = harness.stepUnsaved(voteReply('b', 1));
 
-    harness.core.step(accept('b', 1, 1));
+    harness.core.step(appendAck('b', 1, 1));
     const before = harness.core.commit;
     harness.core.saved(ready.number);
 
@@ -244,17 +248,17 @@ describe('5.3 log replication', () => {
   });
 
   it('commits all preceding entries along with an entry, and notifies followers', () => {
-    const harness = new Bench({ log: [1, 1] });
-    harness.lead('b');
+    const harness = new Harness({ log: [1, 1] });
+    harness.becomeLeader('b');
 
     const sent = harness.acknowledge('b', 3);
 
     expect([harness.core.commit, harness.applied]).toEqual([3, [1, 2, 3]]);
-    expect(ofKind(sent, 'heartbeat')).toMatchObject([{ to: 'b', commit: 3 }]);
+    expect(filterByKind(sent, 'heartbeat')).toMatchObject([{ to: 'b', commit: 3 }]);
   });
 
   it('makes a follower apply committed entries in order', () => {
-    const harness = new Bench({ term: 1 });
+    const harness = new Harness({ term: 1 });
 
     harness.step(append('b', 1, [0, 0], [1, 1, 1], 2));
 
@@ -262,7 +266,7 @@ describe('5.3 log replication', () => {
   });
 
   it("caps a follower's commit index at the last entry that the append verified", () => {
-    const harness = new Bench({ log: [1, 1, 1, 1] });
+    const harness = new Harness({ log: [1, 1, 1, 1] });
 
     harness.step(append('b', 2, [1, 1], [1], 4));
 
@@ -270,7 +274,7 @@ describe('5.3 log replication', () => {
   });
 
   it('acknowledges only up to the last entry that the append verified', () => {
-    const harness = new Bench({ log: [1, 1, 1, 1] });
+    const harness = new Harness({ log: [1, 1, 1, 1] });
 
     const sent = harness.step(append('b', 2, [1, 1], [1]));
 
@@ -278,17 +282,17 @@ describe('5.3 log replication', () => {
   });
 
   it("caps the commit index in a heartbeat at the follower's match index", () => {
-    const harness = new Bench();
-    harness.lead('b');
+    const harness = new Harness();
+    harness.becomeLeader('b');
     harness.acknowledge('b', 1);
 
-    const sent = ofKind(harness.tick(1), 'heartbeat');
+    const sent = filterByKind(harness.tick(1), 'heartbeat');
 
     expect(sent.map(({ to, commit }) => `${to} ${commit}`)).toEqual(['b 1', 'c 0']);
   });
 
   it('acknowledges entries only once they are durable', () => {
-    const harness = new Bench({ term: 1 });
+    const harness = new Harness({ term: 1 });
 
     const ready = harness.stepUnsaved(append('b', 1, [0, 0], [1], 1));
 
@@ -313,11 +317,11 @@ describe('5.3 log replication', () => {
   ] as const)(
     'updates log %j, given previous entry %j and terms %j, to %j',
     (log, prev, terms, expectedLog) => {
-      const harness = new Bench({ log, term: 3 });
+      const harness = new Harness({ log, term: 3 });
 
       const sent = harness.step(append('b', 3, prev, terms));
       harness.core.step(heartbeat('b', 3, expectedLog.length));
-      harness.settle();
+      harness.drain();
 
       expect(sent).toMatchObject([{ accepted: true, index: prev[0] + terms.length }]);
       expect(harness.core.status().lastIndex).toBe(expectedLog.length);
@@ -333,7 +337,7 @@ describe('5.3 log replication', () => {
   ] as const)(
     'rejects an append to log %j after %j, hinting at index %i of term %i',
     (log, prev, hintIndex, hintTerm) => {
-      const harness = new Bench({ log, term: 3 });
+      const harness = new Harness({ log, term: 3 });
 
       const sent = harness.step(append('b', 3, prev, [3]));
 
@@ -344,8 +348,8 @@ describe('5.3 log replication', () => {
   );
 
   it('skips a whole term on each rejection', () => {
-    const harness = new Bench({ log: [1, 1, 1, 4, 4, 4, 4] });
-    harness.lead('b');
+    const harness = new Harness({ log: [1, 1, 1, 4, 4, 4, 4] });
+    harness.becomeLeader('b');
     const hint = { hintIndex: 6, hintTerm: 2 };
     const rejection = {
       kind: 'appendReply',
@@ -355,13 +359,13 @@ describe('5.3 log replication', () => {
       index: 7,
     } as const;
 
-    const sent = ofKind(harness.step({ ...rejection, term: 5, ...hint }), 'append');
+    const sent = filterByKind(harness.step({ ...rejection, term: 5, ...hint }), 'append');
 
     expect(sent).toMatchObject([{ to: 'b', prevIndex: 3, prevTerm: 1 }]);
   });
 
   it('does not truncate the log for a delayed, shorter append', () => {
-    const harness = new Bench({ term: 1 });
+    const harness = new Harness({ term: 1 });
     harness.step(append('b', 1, [0, 0], [1, 1, 1]));
 
     const sent = harness.step(append('b', 1, [0, 0], [1]));
@@ -371,18 +375,18 @@ describe('5.3 log replication', () => {
   });
 
   it('merges queued acknowledgments into the one with the highest index', () => {
-    const harness = new Bench({ term: 1 });
+    const harness = new Harness({ term: 1 });
     harness.core.step(append('b', 1, [0, 0], [1, 1, 1]));
     harness.core.step(append('b', 1, [0, 0], [1]));
 
-    const sent = harness.settle();
+    const sent = harness.drain();
 
     expect(sent).toMatchObject([{ kind: 'appendReply', accepted: true, index: 3 }]);
   });
 
   it('makes a leader drop an append from its own term', () => {
-    const harness = new Bench();
-    harness.lead('b');
+    const harness = new Harness();
+    harness.becomeLeader('b');
 
     harness.step(append('b', 1, [0, 0], [1, 1]));
 
@@ -409,26 +413,28 @@ describe('5.4 safety', () => {
   ] as const)(
     "compares log %j with a candidate's last entry %j (granted: %s)",
     (log, last, granted) => {
-      const harness = new Bench({ log, term: 3 });
+      const harness = new Harness({ log, term: 3 });
 
-      const sent = harness.step(askVote('b', 4, last));
+      const sent = harness.step(voteRequest('b', 4, last));
 
       expect(sent).toMatchObject([{ kind: 'voteReply', term: 4, granted }]);
     },
   );
 
   it('includes unsaved entries when comparing logs', () => {
-    const harness = new Bench({ term: 1, config: { checkQuorum: false } });
+    const harness = new Harness({ term: 1, config: { checkQuorum: false } });
     harness.stepUnsaved(append('b', 1, [0, 0], [1, 1]));
 
-    harness.core.step(askVote('c', 2, [1, 1]));
+    harness.core.step(voteRequest('c', 2, [1, 1]));
 
-    expect(harness.take().messagesAfterSave).toMatchObject([{ kind: 'voteReply', granted: false }]);
+    expect(harness.takeReady().messagesAfterSave).toMatchObject([
+      { kind: 'voteReply', granted: false },
+    ]);
   });
 
   it('does not commit entries from older terms by counting replicas (5.4.2, figure 8)', () => {
-    const harness = new Bench({ log: [1, 2], term: 3, voters: ['a', 'b', 'c', 'd', 'e'] });
-    harness.lead('b', 'c');
+    const harness = new Harness({ log: [1, 2], term: 3, voters: ['a', 'b', 'c', 'd', 'e'] });
+    harness.becomeLeader('b', 'c');
 
     harness.acknowledge('b', 2);
     harness.acknowledge('c', 2);
@@ -440,7 +446,7 @@ describe('5.4 safety', () => {
   });
 
   it('throws if the leader commits an entry that this member has lost', () => {
-    const harness = new Bench({ log: [1, 1], commit: 2 });
+    const harness = new Harness({ log: [1, 1], commit: 2 });
 
     const stepPastLogEnd = () => harness.core.step(heartbeat('b', 2, 3));
 
@@ -450,7 +456,7 @@ describe('5.4 safety', () => {
 
 describe('5.5 crashes', () => {
   it('recovers the term, vote, log and commit index from disk', () => {
-    const { core } = new Bench({ log: [1, 1, 2], term: 4, vote: 'c', commit: 2 });
+    const { core } = new Harness({ log: [1, 1, 2], term: 4, vote: 'c', commit: 2 });
 
     expect(core.status()).toMatchObject({
       term: 4,
@@ -462,9 +468,9 @@ describe('5.5 crashes', () => {
   });
 
   it('applies committed entries again after a crash', () => {
-    const harness = new Bench({ log: [1, 1, 2], commit: 2 });
+    const harness = new Harness({ log: [1, 1, 2], commit: 2 });
 
-    harness.settle();
+    harness.drain();
 
     expect(harness.applied).toEqual([1, 2]);
   });
@@ -475,7 +481,7 @@ describe('7 log compaction', () => {
   const snapshotMessage = { kind: 'snapshot', from: 'b', to: 'a', term: 3, meta } as const;
 
   it("replaces a log that lacks the snapshot's last entry", () => {
-    const harness = new Bench({ log: [1, 1, 1], term: 3 });
+    const harness = new Harness({ log: [1, 1, 1], term: 3 });
 
     const sent = harness.step(snapshotMessage);
 
@@ -491,7 +497,7 @@ describe('7 log compaction', () => {
   });
 
   it("keeps later entries if the log contains the snapshot's last entry", () => {
-    const harness = new Bench({ log: [1, 1, 1, 2, 2, 2, 2], term: 3 });
+    const harness = new Harness({ log: [1, 1, 1, 2, 2, 2, 2], term: 3 });
 
     const sent = harness.step(snapshotMessage);
 
@@ -501,7 +507,7 @@ describe('7 log compaction', () => {
   });
 
   it('ignores a stale snapshot', () => {
-    const harness = new Bench({ log: [1, 1, 1, 2, 2, 2], term: 3, commit: 6 });
+    const harness = new Harness({ log: [1, 1, 1, 2, 2, 2], term: 3, commit: 6 });
 
     const sent = harness.step(snapshotMessage);
 
@@ -510,7 +516,7 @@ describe('7 log compaction', () => {
   });
 
   it('acknowledges a snapshot only once it is durable', () => {
-    const harness = new Bench({ term: 3 });
+    const harness = new Harness({ term: 3 });
 
     const ready = harness.stepUnsaved(snapshotMessage);
 
@@ -519,18 +525,18 @@ describe('7 log compaction', () => {
 
   it('sends a snapshot to a follower that needs compacted entries', () => {
     const snapshot = { index: 5, term: 2, voters: ['a', 'b', 'c'] };
-    const harness = new Bench({ snapshot, term: 2 });
-    harness.lead('b');
+    const harness = new Harness({ snapshot, term: 2 });
+    harness.becomeLeader('b');
     const hint = { accepted: false, index: 5, hintIndex: 2, hintTerm: 1 } as const;
 
     const sent = harness.step({ kind: 'appendReply', from: 'c', to: 'a', term: 3, ...hint });
 
-    expect(ofKind(sent, 'snapshot')).toMatchObject([{ to: 'c', meta: { index: 5 } }]);
+    expect(filterByKind(sent, 'snapshot')).toMatchObject([{ to: 'c', meta: { index: 5 } }]);
   });
 
   it('never compacts past the snapshot, regardless of keepFrom', () => {
-    const harness = new Bench({ log: [1, 1, 1, 1], commit: 3 });
-    harness.settle();
+    const harness = new Harness({ log: [1, 1, 1, 1], commit: 3 });
+    harness.drain();
 
     harness.core.compact({ index: 3, term: 1, voters: ['a', 'b', 'c'] }, 9);
 
@@ -540,7 +546,7 @@ describe('7 log compaction', () => {
 
 describe('8 client interaction', () => {
   it('rejects a proposal on a follower and names the leader', () => {
-    const harness = new Bench({ term: 1 });
+    const harness = new Harness({ term: 1 });
     harness.step(heartbeat('b', 1));
 
     const result = harness.core.propose(entry(1, 1).data);
@@ -549,9 +555,9 @@ describe('8 client interaction', () => {
   });
 
   it('appends an empty entry when it becomes leader', () => {
-    const harness = new Bench({ log: [1] });
+    const harness = new Harness({ log: [1] });
 
-    const sent = ofKind(harness.lead('b'), 'append');
+    const sent = filterByKind(harness.becomeLeader('b'), 'append');
 
     expect(sent[0]).toMatchObject({
       prevIndex: 1,

@@ -23,28 +23,29 @@ const stepsArbitrary = fc.array(
 function applyStep(progress: Progress, step: Step): void {
   switch (step.kind) {
     case 'send':
-      if (!progress.paused) progress.sent(progress.next + (step.value % 4), 10 + step.value);
+      if (!progress.paused)
+        progress.onEntriesSent(progress.next + (step.value % 4), 10 + step.value);
       break;
     case 'accept':
-      progress.accepted(step.value);
+      progress.onAccepted(step.value);
       break;
     case 'refuse':
-      progress.refused(step.value, step.value - 3);
+      progress.onRejected(step.value, step.value - 3);
       break;
     case 'snapshot':
-      progress.snapshotSent(progress.match + step.value);
+      progress.onSnapshotSent(progress.match + step.value);
       break;
     case 'heard':
-      progress.heardFrom();
+      progress.onHeartbeatReply();
       break;
     case 'unreachable':
-      progress.unreachable();
+      progress.onUnreachable();
       break;
     case 'arrived':
-      progress.snapshotEnded(true);
+      progress.onSnapshotFinished(true);
       break;
     case 'failed':
-      progress.snapshotEnded(false);
+      progress.onSnapshotFinished(false);
       break;
     default:
       step satisfies never;
@@ -76,8 +77,8 @@ describe('Progress', () => {
         const progress = new Progress(10, limits);
         for (const step of stepList) applyStep(progress, step);
 
-        progress.snapshotEnded(false);
-        for (let i = 0; i < limits.messages; i += 1) progress.heardFrom();
+        progress.onSnapshotFinished(false);
+        for (let i = 0; i < limits.messages; i += 1) progress.onHeartbeatReply();
 
         expect(progress.paused).toBe(false);
       }),
@@ -87,32 +88,32 @@ describe('Progress', () => {
 
   it('frees only the messages that an acknowledgment covers', () => {
     const progress = new Progress(1, limits);
-    progress.accepted(0);
-    for (const last of [1, 2, 3]) progress.sent(last, 10);
+    progress.onAccepted(0);
+    for (const last of [1, 2, 3]) progress.onEntriesSent(last, 10);
     const wasPaused = progress.paused;
 
-    progress.accepted(2);
+    progress.onAccepted(2);
 
     expect([wasPaused, progress.paused, progress.status().inflight]).toEqual([true, false, 1]);
   });
 
   it('ignores a stale rejection', () => {
     const progress = new Progress(5, limits);
-    progress.accepted(4);
-    progress.sent(6, 10);
+    progress.onAccepted(4);
+    progress.onEntriesSent(6, 10);
 
-    const changed = progress.refused(3, 1);
+    const changed = progress.onRejected(3, 1);
 
     expect([changed, progress.state, progress.next]).toEqual([false, 'replicate', 7]);
   });
 
   it('advances match for a snapshot only when the follower acknowledges it', () => {
     const progress = new Progress(5, limits);
-    progress.snapshotSent(20);
+    progress.onSnapshotSent(20);
 
-    progress.snapshotEnded(true);
+    progress.onSnapshotFinished(true);
     const before = [progress.match, progress.next, progress.paused];
-    progress.accepted(20);
+    progress.onAccepted(20);
 
     expect(before).toEqual([0, 21, true]);
     expect([progress.match, progress.next, progress.state]).toEqual([20, 21, 'replicate']);

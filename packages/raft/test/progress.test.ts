@@ -7,27 +7,27 @@ const limits = { messages: 3, bytes: 100 };
 /** The follower's position is unknown, and the leader has just sent a probe. */
 const probing = (): Progress => {
   const progress = new Progress(8, limits);
-  progress.sent(9, 10);
+  progress.onEntriesSent(9, 10);
   return progress;
 };
 /** The follower has entries up to 5. Entries 6 to 9 are in flight in two messages. */
 const replicating = (): Progress => {
   const progress = new Progress(8, limits);
-  progress.accepted(5);
-  progress.sent(7, 10);
-  progress.sent(9, 10);
+  progress.onAccepted(5);
+  progress.onEntriesSent(7, 10);
+  progress.onEntriesSent(9, 10);
   return progress;
 };
 /** Like `replicating`, but a third message fills the window. */
 const windowFull = (): Progress => {
   const progress = replicating();
-  progress.sent(10, 10);
+  progress.onEntriesSent(10, 10);
   return progress;
 };
 /** The follower has entries up to 5 and is receiving a snapshot at index 20. */
 const snapshotting = (): Progress => {
   const progress = replicating();
-  progress.snapshotSent(20);
+  progress.onSnapshotSent(20);
   return progress;
 };
 
@@ -61,7 +61,7 @@ describe('Progress', () => {
   ])('handles an acknowledgment %s', (_, createProgress, index, advanced, expected) => {
     const progress = createProgress();
 
-    expect(progress.accepted(index)).toBe(advanced);
+    expect(progress.onAccepted(index)).toBe(advanced);
     expect(summarize(progress)).toEqual(expected);
   });
 
@@ -112,7 +112,7 @@ describe('Progress', () => {
   ])('handles a rejection %s', (_, createProgress, index, nextProbe, isCurrent, expected) => {
     const progress = createProgress();
 
-    expect(progress.refused(index, nextProbe)).toBe(isCurrent);
+    expect(progress.onRejected(index, nextProbe)).toBe(isCurrent);
     expect(summarize(progress)).toEqual(expected);
   });
 
@@ -125,7 +125,7 @@ describe('Progress', () => {
     const progress = createProgress();
     const before = progress.status().recentlyActive;
 
-    progress.heardFrom();
+    progress.onHeartbeatReply();
 
     expect([before, progress.status().recentlyActive]).toEqual([false, true]);
     expect(summarize(progress)).toEqual(expected);
@@ -138,7 +138,7 @@ describe('Progress', () => {
   ])('%s when the connection is lost', (_, createProgress, expected) => {
     const progress = createProgress();
 
-    progress.unreachable();
+    progress.onUnreachable();
 
     expect(summarize(progress)).toEqual(expected);
   });
@@ -161,7 +161,7 @@ describe('Progress', () => {
   ])('%s', (_, createProgress, succeeded, expected) => {
     const progress = createProgress();
 
-    progress.snapshotEnded(succeeded);
+    progress.onSnapshotFinished(succeeded);
 
     expect(summarize(progress)).toEqual(expected);
   });
@@ -171,7 +171,7 @@ it('pauses after a probe without entries', () => {
   const progress = new Progress(8, limits);
   const before = progress.paused;
 
-  progress.probed();
+  progress.onProbeSent();
 
   expect([before, progress.paused]).toEqual([false, true]);
 });
@@ -179,12 +179,12 @@ it('pauses after a probe without entries', () => {
 describe('in-flight bytes', () => {
   it('resets the count when the connection is lost', () => {
     const progress = new Progress(1, limits);
-    progress.accepted(0);
-    progress.sent(1, 99);
-    progress.unreachable();
-    progress.accepted(0);
+    progress.onAccepted(0);
+    progress.onEntriesSent(1, 99);
+    progress.onUnreachable();
+    progress.onAccepted(0);
 
-    progress.sent(1, 99);
+    progress.onEntriesSent(1, 99);
 
     expect(progress.paused).toBe(false);
   });
@@ -194,13 +194,13 @@ describe('in-flight bytes', () => {
     [50, true],
   ])('counts only unacknowledged bytes when %i more are sent', (bytes, paused) => {
     const progress = new Progress(1, limits);
-    progress.accepted(0);
-    progress.sent(1, 50);
-    progress.sent(2, 50);
+    progress.onAccepted(0);
+    progress.onEntriesSent(1, 50);
+    progress.onEntriesSent(2, 50);
     const before = progress.paused;
 
-    progress.accepted(1);
-    progress.sent(3, bytes);
+    progress.onAccepted(1);
+    progress.onEntriesSent(3, bytes);
 
     expect([before, progress.paused]).toEqual([true, paused]);
   });

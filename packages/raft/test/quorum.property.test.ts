@@ -3,7 +3,7 @@
 import { randomInt } from 'node:crypto';
 import { seededPrng } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
-import { majorityIndex, majorityOf, tallyVotes } from '../src/quorum.js';
+import { majorityIndex, quorumSize, tallyVotes } from '../src/quorum.js';
 
 const seed = Number(process.env['CORRAL_SEED'] ?? randomInt(2 ** 31));
 const configurations = 50_000;
@@ -68,8 +68,8 @@ describe(`quorum arithmetic versus brute force (seed ${seed})`, () => {
 
   it('makes any two majorities overlap, also across cluster sizes that differ by one', () => {
     for (let size = 1; size < 100; size += 1) {
-      expect(2 * majorityOf(size)).toBeGreaterThan(size);
-      expect(majorityOf(size) + majorityOf(size + 1)).toBeGreaterThan(size + 1);
+      expect(2 * quorumSize(size)).toBeGreaterThan(size);
+      expect(quorumSize(size) + quorumSize(size + 1)).toBeGreaterThan(size + 1);
     }
   });
 });

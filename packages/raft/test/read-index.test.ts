@@ -1,45 +1,45 @@
 // Tests which reads a leader confirms, at which index, and whose replies it needs.
 import { describe, expect, it } from 'vitest';
 import {
-  Bench,
-  accept,
+  Harness,
+  appendAck,
   append,
-  change,
+  membershipChange,
   heartbeatReply,
-  ofKind,
-  settledLeader,
+  filterByKind,
+  createStableLeader,
 } from './support/bench.js';
 
 /** Returns the latest read round in the heartbeats of `sent`. */
-function latestReadRound(sent: Parameters<typeof ofKind>[0]): number {
-  return Math.max(0, ...ofKind(sent, 'heartbeat').map(({ readRound }) => readRound));
+function latestReadRound(sent: Parameters<typeof filterByKind>[0]): number {
+  return Math.max(0, ...filterByKind(sent, 'heartbeat').map(({ readRound }) => readRound));
 }
 
 describe('ReadIndex', () => {
   it('returns the commit index while a membership change is pending', () => {
-    const harness = settledLeader({ log: [1, 1, 1, 1] });
+    const harness = createStableLeader({ log: [1, 1, 1, 1] });
     harness.proposeMembership('update', 'b');
     harness.core.requestRead(7);
 
-    harness.step(heartbeatReply('b', 2, latestReadRound(harness.settle())));
+    harness.step(heartbeatReply('b', 2, latestReadRound(harness.drain())));
 
     expect(harness.reads).toEqual([{ id: 7, index: 5 }]);
   });
 
   it('returns the commit index on a single voter while a membership change is being saved', () => {
-    const harness = settledLeader({ voters: ['a'], log: [1, 1, 1, 1] });
-    harness.core.proposeMembership(change('update', 'a'));
+    const harness = createStableLeader({ voters: ['a'], log: [1, 1, 1, 1] });
+    harness.core.proposeMembership(membershipChange('update', 'a'));
     harness.core.requestRead(7);
 
-    expect(harness.take().reads).toEqual([{ id: 7, index: 5 }]);
+    expect(harness.takeReady().reads).toEqual([{ id: 7, index: 5 }]);
   });
 
   it('confirms outstanding and waiting reads once when the last other voter is removed', () => {
-    const harness = settledLeader({ voters: ['a', 'b'] });
+    const harness = createStableLeader({ voters: ['a', 'b'] });
     harness.proposeMembership('remove', 'b');
     harness.propose();
     harness.core.requestRead(7);
-    harness.settle();
+    harness.drain();
     harness.core.requestRead(8);
 
     harness.acknowledge('b', 2);
@@ -52,18 +52,18 @@ describe('ReadIndex', () => {
   });
 
   it('sends no read round in heartbeats when no read is pending', () => {
-    const harness = settledLeader({ config: { commitDelayMs: 7 } });
+    const harness = createStableLeader({ config: { commitDelayMs: 7 } });
 
     expect(latestReadRound(harness.tick(1))).toBe(0);
   });
 
   it('fails a postponed read only once, even if the member becomes leader again', () => {
-    const harness = new Bench({ log: [1] });
-    harness.lead('b');
+    const harness = new Harness({ log: [1] });
+    harness.becomeLeader('b');
     harness.core.requestRead(1);
     harness.step(append('b', 3, [1, 1], []));
     harness.tick(20);
-    harness.lead('c');
+    harness.becomeLeader('c');
     harness.acknowledge('c', harness.core.status().lastIndex);
 
     harness.step(heartbeatReply('c', harness.core.term, latestReadRound(harness.tick(1))));
@@ -72,24 +72,26 @@ describe('ReadIndex', () => {
   });
 
   it("does not wait for an earlier leader's membership change that is committed but not applied", () => {
-    const harness = new Bench({ term: 1 });
+    const harness = new Harness({ term: 1 });
     const [entry] = append('b', 1, [0, 0], [1]).entries;
-    const entries = [{ ...entry!, kind: 'membership', change: change('update', 'b') } as const];
+    const entries = [
+      { ...entry!, kind: 'membership', change: membershipChange('update', 'b') } as const,
+    ];
     harness.step({ ...append('b', 1, [0, 0], []), entries });
     harness.tick(20);
-    harness.lead('c');
-    harness.stepUnsaved(accept('c', harness.core.term, 2));
+    harness.becomeLeader('c');
+    harness.stepUnsaved(appendAck('c', harness.core.term, 2));
     expect(harness.core.status()).toMatchObject({ commit: 2, applied: 0, pendingChange: 1 });
 
     harness.core.requestRead(7);
 
-    expect(latestReadRound(harness.take().messages)).toBe(1);
+    expect(latestReadRound(harness.takeReady().messages)).toBe(1);
   });
 });
 
 describe('a removed leader', () => {
   it('needs the remaining voter to confirm its last reads in a two-voter cluster', () => {
-    const harness = settledLeader({ voters: ['a', 'b'] });
+    const harness = createStableLeader({ voters: ['a', 'b'] });
     harness.proposeMembership('remove', 'a');
     harness.core.requestRead(7);
 
@@ -101,7 +103,7 @@ describe('a removed leader', () => {
   });
 
   it('steps down only once a majority of the remaining voters has confirmed its removal', () => {
-    const harness = settledLeader({ voters: ['a', 'b', 'c', 'd'] });
+    const harness = createStableLeader({ voters: ['a', 'b', 'c', 'd'] });
     harness.proposeMembership('remove', 'a');
     harness.acknowledge('b', 2);
     const round = latestReadRound(harness.acknowledge('c', 2));
@@ -119,10 +121,10 @@ describe('askerConfirms', () => {
   const config = { askerConfirms: true };
 
   it('skips the heartbeat round if the requester and the leader form a majority', () => {
-    const harness = settledLeader({ config });
+    const harness = createStableLeader({ config });
     harness.core.requestRead(7, 'b');
 
-    expect(latestReadRound(harness.settle())).toBe(0);
+    expect(latestReadRound(harness.drain())).toBe(0);
     expect(harness.reads).toEqual([{ id: 7, index: 1 }]);
   });
 
@@ -132,19 +134,19 @@ describe('askerConfirms', () => {
     ['is the leader itself', { config }, 'a'],
     ['is a voter but the option is off', {}, 'b'],
   ])('needs a heartbeat round if the requester %s', (_label, options, requester) => {
-    const harness = settledLeader(options);
+    const harness = createStableLeader(options);
     harness.core.requestRead(7, requester);
 
-    expect(latestReadRound(harness.settle())).toBe(1);
+    expect(latestReadRound(harness.drain())).toBe(1);
     expect(harness.reads).toEqual([]);
   });
 
   it('still waits for an entry of the current term to commit', () => {
-    const harness = new Bench({ config, log: [1], term: 1 });
-    harness.lead('b');
+    const harness = new Harness({ config, log: [1], term: 1 });
+    harness.becomeLeader('b');
     harness.core.requestRead(7, 'b');
 
-    harness.settle();
+    harness.drain();
 
     expect(harness.reads).toEqual([]);
   });

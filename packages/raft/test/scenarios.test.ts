@@ -5,7 +5,7 @@
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { tell } from './scenario/script.js';
+import { runScript } from './scenario/script.js';
 
 const dir = join(import.meta.dirname, 'scenarios');
 const scenarioFiles = readdirSync(dir).filter((name) => name.endsWith('.txt'));
@@ -15,7 +15,7 @@ describe('golden scenarios', () => {
     const path = join(dir, name);
     const expected = readFileSync(path, 'utf8');
 
-    const actual = tell(expected);
+    const actual = runScript(expected);
 
     if (process.env['UPDATE_GOLDENS'] === '1') writeFileSync(path, actual);
     else expect(actual).toBe(expected);
@@ -26,6 +26,6 @@ describe('golden scenarios', () => {
   });
 
   it('throws on an unknown command', () => {
-    expect(() => tell('cluster n1=\nfly n1\n----\n')).toThrow(/unknown command fly/);
+    expect(() => runScript('cluster n1=\nfly n1\n----\n')).toThrow(/unknown command fly/);
   });
 });

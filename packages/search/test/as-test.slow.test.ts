@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { promisify } from 'node:util';
-import { tellNotTested } from '@corral/kit/testing';
+import { reportNotTested } from '@corral/kit/testing';
 import type { Failure } from '@corral/witness';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { asTest } from '../src/report/as-test.js';
@@ -112,7 +112,7 @@ async function runIn(language: Language, url: string, more = {}): Promise<unknow
 function isHere({ run: [program], command, needs }: Language): boolean {
   const isThere = spawnSync(program, ['--help']).error === undefined;
   if (!isThere)
-    tellNotTested(`findings with ${command} are not tested here: apt-get install ${needs}`);
+    reportNotTested(`findings with ${command} are not tested here: apt-get install ${needs}`);
   return isThere;
 }
 

@@ -11,17 +11,17 @@ import {
   parseGoInteger,
   parseGoUnsigned,
 } from '@corral/kit';
-import { helpText, usageText, variableOf } from './program.js';
+import { helpText, usageText, flagToEnvVar } from './program.js';
 import type { Flag, Program } from './program.js';
 import { parseUrls } from './urls.js';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
 /** A flag's value and its source, such as "flag -name" or an environment variable. */
-export type Given = { readonly value: string; readonly where: string };
+export type FlagValue = { readonly value: string; readonly where: string };
 
 /** The value of every flag by name. `given` has the names of those that were set explicitly. */
-export type Collected = {
+export type CollectedFlags = {
   readonly values: Map<string, string>;
   readonly given: ReadonlySet<string>;
   readonly warnings: string[];
@@ -32,7 +32,7 @@ export type Collected = {
 export type ConfigFile = {
   readonly path: string;
   /** The values by flag name. */
-  readonly values: ReadonlyMap<string, Given>;
+  readonly values: ReadonlyMap<string, FlagValue>;
   readonly warnings: readonly string[];
 };
 
@@ -47,7 +47,7 @@ export class Refused extends Error {
 }
 
 /** The error for flags that contradict each other, with exit code 1. */
-export function verifying(message: string, suffix = ''): Refused {
+export function flagVerificationError(message: string, suffix = ''): Refused {
   return new Refused(1, `error verifying flags, ${message}. See 'etcd --help'.${suffix}`);
 }
 
@@ -60,12 +60,12 @@ function usageError(program: Program, message: string, hint = ''): Refused {
  * Resolves the value of every flag. If there is a configuration file, the command line and
  * environment are ignored. Throws `Refused`.
  */
-export function collect(
+export function collectFlags(
   program: Program,
   args: readonly string[],
   environment: Environment,
   file?: ConfigFile,
-): Collected {
+): CollectedFlags {
   const warnings: string[] = [...(file?.warnings ?? [])];
   const commandLineValues = parseCommandLine(program, args, warnings);
   const rawValues = file === undefined ? commandLineValues : new Map(file.values);
@@ -76,7 +76,7 @@ export function collect(
           `using the configuration file ${file.path}; other flags and environment variables ` +
             'are ignored',
         ];
-  const explicit = new Map<string, Given>();
+  const explicit = new Map<string, FlagValue>();
   const renamedFlags = mapFormerNames(program);
   for (const [name, entry] of rawValues) {
     const currentName = renamedFlags.get(name);
@@ -91,7 +91,7 @@ export function collect(
     }
     const replacement = program.legacyAddresses.get(name);
     if (replacement !== undefined && rawValues.has(replacement)) {
-      throw verifying(`Set only one of flags -${replacement} and -${name}`);
+      throw flagVerificationError(`Set only one of flags -${replacement} and -${name}`);
     }
     if (replacement === undefined) {
       explicit.set(name, entry);
@@ -121,12 +121,12 @@ function mapFormerNames({ flags }: Program): ReadonlyMap<string, string> {
 }
 
 /** Returns the configuration file named on the command line or in the environment, unless `--version` is given. */
-export function configFileOf(
+export function findConfigFile(
   program: Program,
   args: readonly string[],
   environment: Environment,
 ): string | undefined {
-  const path = saidOf('config-file', program, args, environment);
+  const path = peekFlag('config-file', program, args, environment);
   return path === '' ? undefined : path;
 }
 
@@ -134,7 +134,7 @@ export function configFileOf(
  * Reads a single flag ahead of full parsing. Returns undefined if `--version` is given or the
  * command line is invalid.
  */
-export function saidOf(
+export function peekFlag(
   name: string,
   program: Program,
   args: readonly string[],
@@ -142,7 +142,7 @@ export function saidOf(
 ): string | undefined {
   const parsed = parseGoFlags(args, declaredFlags(program));
   if (!parsed.ok || parsed.flags.values.has('version')) return undefined;
-  return parsed.flags.values.get(name) ?? environment[variableOf(name)];
+  return parsed.flags.values.get(name) ?? environment[flagToEnvVar(name)];
 }
 
 function declaredFlags(program: Program): ReadonlyMap<string, { readonly boolean: boolean }> {
@@ -164,7 +164,7 @@ function parseCommandLine(
   program: Program,
   args: readonly string[],
   warnings: string[],
-): Map<string, Given> {
+): Map<string, FlagValue> {
   const declared = declaredFlags(program);
   const parsed = parseGoFlags(args, declared);
   if (!parsed.ok) {
@@ -179,8 +179,8 @@ function parseCommandLine(
     );
   }
   const { values, rest } = parsed.flags;
-  if (rest.length > 0) throw verifying(`'${rest[0] ?? ''}' is not a valid flag`);
-  const rawValues = new Map<string, Given>();
+  if (rest.length > 0) throw flagVerificationError(`'${rest[0] ?? ''}' is not a valid flag`);
+  const rawValues = new Map<string, FlagValue>();
   for (const [name, value] of values) {
     if (program.refused.includes(name)) {
       throw usageError(program, `flag "-${name}" is no longer supported.`);
@@ -204,7 +204,7 @@ const secretFlags = ['discovery', 'discovery-proxy'];
 function addEnvironment(
   program: Program,
   environment: Environment,
-  rawValues: Map<string, Given>,
+  rawValues: Map<string, FlagValue>,
   warnings: string[],
 ): string[] {
   const { flags, refused: removedFlags, ignored: ignoredFlags, legacyAddresses } = program;
@@ -214,9 +214,9 @@ function addEnvironment(
     ...mapFormerNames(program).keys(),
     ...legacyAddresses.keys(),
   ];
-  const flagsByVariable = new Map(names.map((name) => [variableOf(name), name]));
-  const removedVariables = new Set(removedFlags.map(variableOf));
-  const ignoredVariables = new Set(ignoredFlags.map(variableOf));
+  const flagsByVariable = new Map(names.map((name) => [flagToEnvVar(name), name]));
+  const removedVariables = new Set(removedFlags.map(flagToEnvVar));
+  const ignoredVariables = new Set(ignoredFlags.map(flagToEnvVar));
   const commandLineFlags = new Set(rawValues.keys());
   if (program.name === 'etcd') checkShadowed(commandLineFlags, environment);
   const variables = Object.keys(environment).filter((name) => name.startsWith('ETCD_'));
@@ -252,12 +252,12 @@ function addEnvironment(
  */
 function checkShadowed(commandLineFlags: ReadonlySet<string>, environment: Environment): void {
   const shadowed = [...commandLineFlags].find(
-    (name) => environment[variableOf(name)] !== undefined,
+    (name) => environment[flagToEnvVar(name)] !== undefined,
   );
   if (shadowed === undefined) return;
   throw new Refused(
     1,
-    `conflicting environment variable ${variableOf(shadowed)} is shadowed by corresponding ` +
+    `conflicting environment variable ${flagToEnvVar(shadowed)} is shadowed by corresponding ` +
       `command-line flag: either unset the variable or remove --${shadowed}`,
   );
 }
@@ -271,7 +271,7 @@ function legacyScheme(name: string, rawValues: ReadonlyMap<string, unknown>): 'h
 }
 
 /** Checks for the form ip:port (etcd 2.3, pkg/flags/ipaddressport.go). */
-function checkLegacyAddress(program: Program, { value, where: source }: Given): void {
+function checkLegacyAddress(program: Program, { value, where: source }: FlagValue): void {
   const [, ip, port] = /^([^:]*):(.*)$/.exec(value) ?? [];
   const reason =
     ip === undefined || port === undefined
@@ -287,7 +287,7 @@ function checkLegacyAddress(program: Program, { value, where: source }: Given): 
 
 function invalidValueError(
   program: Program,
-  { value, where: source }: Given,
+  { value, where: source }: FlagValue,
   reason: string,
 ): Refused {
   const text = `invalid value "${value}" for ${source}: ${reason}`;
@@ -296,8 +296,8 @@ function invalidValueError(
 
 /** With only -addr, etcd listens on that port on all addresses. The same applies to -peer-addr. */
 function deriveLegacyListenUrls(
-  rawValues: ReadonlyMap<string, Given>,
-  explicit: Map<string, Given>,
+  rawValues: ReadonlyMap<string, FlagValue>,
+  explicit: Map<string, FlagValue>,
 ): void {
   const pairs = [
     ['addr', 'listen-client-urls'],
@@ -315,7 +315,7 @@ function deriveLegacyListenUrls(
   }
 }
 
-function checkValue(program: Program, flag: Flag, entry: Given): void {
+function checkValue(program: Program, flag: Flag, entry: FlagValue): void {
   const { value } = entry;
   const invalid = (reason: string): Refused => invalidValueError(program, entry, reason);
   switch (flag.kind) {

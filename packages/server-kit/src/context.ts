@@ -1,6 +1,6 @@
 // The dependencies that a server receives from its process. Tests inject their own.
 import type { Clock, DialMap, Logger, Prng } from '@corral/kit';
-import type { Names } from './srv.js';
+import type { DnsResolver } from './srv.js';
 
 export type ServerContext = {
   readonly clock: Clock;
@@ -10,6 +10,6 @@ export type ServerContext = {
   /** Returns the certificates to trust for https, used for discovery and when no CA file is given. */
   readonly trusted: () => readonly string[];
   /** The DNS resolver. Defaults to the system's. */
-  readonly names?: Names | undefined;
+  readonly names?: DnsResolver | undefined;
   readonly signal?: AbortSignal | undefined;
 };

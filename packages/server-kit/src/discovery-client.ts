@@ -9,8 +9,12 @@ import { backoff, errorMessage } from '@corral/kit';
 import type { Clock, Logger, Prng } from '@corral/kit';
 import { isUnknownPath } from '@corral/etcd-client';
 import { parseInitialCluster } from './urls.js';
-import { discoveryExchange } from './discovery-http.js';
-import type { DiscoveryAnswer, DiscoveryHttpOptions, DiscoveryRequest } from './discovery-http.js';
+import { sendDiscoveryRequest } from './discovery-http.js';
+import type {
+  DiscoveryResponse,
+  DiscoveryHttpOptions,
+  DiscoveryRequest,
+} from './discovery-http.js';
 import { BootstrapError } from './bootstrap-error.js';
 
 export type DiscoveryOptions = DiscoveryHttpOptions & {
@@ -77,7 +81,7 @@ export async function joinDiscovery(
 }
 
 /** Waits until the cluster is complete, without registering. Used by proxies. */
-export async function readDiscovery(
+export async function waitForDiscoveredCluster(
   options: DiscoveryOptions,
 ): Promise<ReadonlyMap<string, readonly string[]>> {
   const client = new DiscoveryClient(options);
@@ -198,7 +202,7 @@ class DiscoveryClient {
   #retried = false;
 
   /** Retries indefinitely on connection errors and 5xx responses. */
-  async #sendWithRetry(request: DiscoveryRequest): Promise<DiscoveryAnswer> {
+  async #sendWithRetry(request: DiscoveryRequest): Promise<DiscoveryResponse> {
     for (;;) {
       try {
         const response = await this.#send(request);
@@ -224,9 +228,9 @@ class DiscoveryClient {
     await clock.sleep(pauseMs, { signal });
   }
 
-  #send(request: DiscoveryRequest): Promise<DiscoveryAnswer> {
+  #send(request: DiscoveryRequest): Promise<DiscoveryResponse> {
     const { signal } = this.#options;
-    return discoveryExchange(this.#options, { ...request, signal });
+    return sendDiscoveryRequest(this.#options, { ...request, signal });
   }
 
   #url(suffix: string): string {
@@ -237,7 +241,7 @@ class DiscoveryClient {
   }
 
   /** Parses an etcd response, and throws if it is an error. */
-  #parse(response: DiscoveryAnswer): EtcdResponse {
+  #parse(response: DiscoveryResponse): EtcdResponse {
     const parsed = parseResponse(response.body);
     if (parsed === undefined) {
       const reason = isUnknownPath(response)
@@ -338,3 +342,9 @@ function buildCluster(
 function baseName(key: string): string {
   return key.slice(key.lastIndexOf('/') + 1);
 }
+
+// Deprecated aliases for names that earlier releases exported.
+export {
+  /** @deprecated Use `waitForDiscoveredCluster`. */
+  waitForDiscoveredCluster as readDiscovery,
+};

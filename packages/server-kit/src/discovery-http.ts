@@ -1,6 +1,6 @@
 // Sends requests to a discovery service. As in etcd, only the discovery settings select a proxy,
 // and HTTP_PROXY is ignored.
-import { httpExchange } from '@corral/kit/http';
+import { sendHttpRequest } from '@corral/kit/http';
 import type { DialMap } from '@corral/kit';
 
 export type DiscoveryHttpOptions = {
@@ -20,7 +20,7 @@ export type DiscoveryRequest = {
   readonly signal?: AbortSignal | undefined;
 };
 
-export type DiscoveryAnswer = {
+export type DiscoveryResponse = {
   readonly status: number;
   readonly etcdIndex: number;
   readonly body: string;
@@ -31,17 +31,17 @@ const formHeaders = { 'Content-Type': 'application/x-www-form-urlencoded' };
 const labels = { service: 'the discovery service', proxySetting: '-discovery-proxy ' };
 
 /** Rejects with the system error or the abort reason. */
-export async function discoveryExchange(
+export async function sendDiscoveryRequest(
   { dialMap, trusted, proxy }: DiscoveryHttpOptions,
   { method, url, body, timeoutMs, signal: callerSignal }: DiscoveryRequest,
-): Promise<DiscoveryAnswer> {
+): Promise<DiscoveryResponse> {
   const signals = [
     callerSignal,
     timeoutMs === undefined ? undefined : AbortSignal.timeout(timeoutMs),
   ].filter((signal) => signal !== undefined);
   const signal = signals.length === 0 ? undefined : AbortSignal.any(signals);
   const headers = body === undefined ? {} : formHeaders;
-  const response = await httpExchange(
+  const response = await sendHttpRequest(
     { dialMap, trusted, words: labels, proxyFor: () => proxy },
     { method, url, headers, body, signal, bytesMax },
   );

@@ -3,14 +3,14 @@
 import { join } from 'node:path';
 import type { ServerContext } from './context.js';
 import type { DiscoveryOptions } from './discovery-client.js';
-import type { Names } from './srv.js';
-import type { PlainUrl } from './urls.js';
+import type { DnsResolver } from './srv.js';
+import type { BaseUrl } from './urls.js';
 
 export type BootstrapConfig = {
   readonly name: string;
   readonly dataDir: string;
-  readonly initialCluster: ReadonlyMap<string, readonly PlainUrl[]>;
-  readonly initialAdvertisePeerUrls: readonly PlainUrl[];
+  readonly initialCluster: ReadonlyMap<string, readonly BaseUrl[]>;
+  readonly initialAdvertisePeerUrls: readonly BaseUrl[];
   readonly discovery: string | undefined;
   readonly discoveryProxy: string | undefined;
   readonly discoverySrv: string | undefined;
@@ -20,19 +20,22 @@ export type BootstrapConfig = {
 type Options = ServerContext & { readonly config: BootstrapConfig };
 
 /** Returns the members from the SRV records of `-discovery-srv`, or else from `-initial-cluster`. */
-export async function initialClusterOf(
+export async function lookUpInitialCluster(
   options: Options,
 ): Promise<BootstrapConfig['initialCluster']> {
   const { config, logger } = options;
   const { discoverySrv: domain, discoverySrvName: suffix, name } = config;
   if (domain === undefined) return config.initialCluster;
-  const [{ srvCluster }, resolver] = [await import('./srv.js'), await namesOf(options)];
+  const [{ discoverClusterBySrv }, resolver] = [
+    await import('./srv.js'),
+    await getDnsResolver(options),
+  ];
   const peerUrls = config.initialAdvertisePeerUrls;
-  return srvCluster({ domain, suffix, name, names: resolver, logger, peerUrls });
+  return discoverClusterBySrv({ domain, suffix, name, names: resolver, logger, peerUrls });
 }
 
-export async function namesOf({ names: resolver }: ServerContext): Promise<Names> {
-  return resolver ?? (await import('./srv.js')).systemNames();
+export async function getDnsResolver({ names: resolver }: ServerContext): Promise<DnsResolver> {
+  return resolver ?? (await import('./srv.js')).createSystemResolver();
 }
 
 export function discoveryStateFile(config: BootstrapConfig): string {

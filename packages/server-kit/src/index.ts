@@ -2,26 +2,81 @@
 // they can be loaded lazily.
 export { readBody } from './body.js';
 export { BootstrapError } from './bootstrap-error.js';
-export { Refused, configFileOf, saidOf, verifying } from './collect.js';
-export type { Collected, ConfigFile, Environment, Given } from './collect.js';
+export { Refused, findConfigFile, peekFlag, flagVerificationError } from './collect.js';
+export type { CollectedFlags, ConfigFile, Environment, FlagValue } from './collect.js';
 export type { ServerContext } from './context.js';
-export { discoveryOptions, discoveryStateFile, initialClusterOf, namesOf } from './find-cluster.js';
+export {
+  discoveryOptions,
+  discoveryStateFile,
+  lookUpInitialCluster,
+  getDnsResolver,
+} from './find-cluster.js';
 export type { BootstrapConfig } from './find-cluster.js';
 export type { LogPackage } from './log-levels.js';
-export { variableOf } from './program.js';
+export { flagToEnvVar } from './program.js';
 export type { Flag, FlagKind, Program } from './program.js';
 export { readFlags } from './read-flags.js';
 export type { FlagsResult } from './read-flags.js';
-export { beginProcess, configOrExit } from './server-main.js';
+export { initServerProcess, configOrExit } from './server-main.js';
 export {
   checkBootstrapFlags,
   readDataDir,
   readInitialCluster,
   readListening,
   readLogging,
-  settingsIn,
+  createSettings,
 } from './settings.js';
 export type { ListenConfig, Settings } from './settings.js';
-export { openClientTls, openPeerTls, ownCertificate } from './tls.js';
-export { listenAddress, parseInitialCluster, parseUrl, parseUrls, urlOf } from './urls.js';
-export type { ListenAddress, PlainUrl } from './urls.js';
+export { openClientTls, openPeerTls, ensureAutoTlsCertificate } from './tls.js';
+export {
+  parseListenAddress,
+  parseInitialCluster,
+  parseUrl,
+  parseUrls,
+  formatListenUrl,
+} from './urls.js';
+export type { ListenAddress, BaseUrl } from './urls.js';
+
+// Deprecated aliases for names that earlier releases exported.
+export {
+  /** @deprecated Use `findConfigFile`. */
+  findConfigFile as configFileOf,
+  /** @deprecated Use `peekFlag`. */
+  peekFlag as saidOf,
+  /** @deprecated Use `flagVerificationError`. */
+  flagVerificationError as verifying,
+  /** @deprecated Use `CollectedFlags`. */
+  type CollectedFlags as Collected,
+  /** @deprecated Use `FlagValue`. */
+  type FlagValue as Given,
+} from './collect.js';
+export {
+  /** @deprecated Use `lookUpInitialCluster`. */
+  lookUpInitialCluster as initialClusterOf,
+  /** @deprecated Use `getDnsResolver`. */
+  getDnsResolver as namesOf,
+} from './find-cluster.js';
+export {
+  /** @deprecated Use `flagToEnvVar`. */
+  flagToEnvVar as variableOf,
+} from './program.js';
+export {
+  /** @deprecated Use `initServerProcess`. */
+  initServerProcess as beginProcess,
+} from './server-main.js';
+export {
+  /** @deprecated Use `createSettings`. */
+  createSettings as settingsIn,
+} from './settings.js';
+export {
+  /** @deprecated Use `ensureAutoTlsCertificate`. */
+  ensureAutoTlsCertificate as ownCertificate,
+} from './tls.js';
+export {
+  /** @deprecated Use `parseListenAddress`. */
+  parseListenAddress as listenAddress,
+  /** @deprecated Use `formatListenUrl`. */
+  formatListenUrl as urlOf,
+  /** @deprecated Use `BaseUrl`. */
+  type BaseUrl as PlainUrl,
+} from './urls.js';

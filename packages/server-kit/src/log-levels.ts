@@ -10,7 +10,7 @@ export type LogPackage = 'etcdmain' | 'etcdserver' | 'rafthttp' | 'etcdhttp' | '
  * Converts a JSON log line to `--log-format=console`: time, level, package, message and the
  * remaining fields, separated by tabs.
  */
-export function consoleLine(json: string): string {
+export function formatConsoleLine(json: string): string {
   const { time, level, pkg, msg, ...rest } = JSON.parse(json) as Readonly<Record<string, unknown>>;
   const fields = Object.keys(rest).length === 0 ? [] : [JSON.stringify(rest)];
   return `${[time, level, pkg, msg, ...fields].join('	')}
@@ -69,7 +69,7 @@ export class LogLevels {
     this.#byPackage = new Map();
   }
 
-  isOn(name: LogPackage, level: LogLevel): boolean {
+  isEnabled(name: LogPackage, level: LogLevel): boolean {
     const minLevel = this.#byPackage.get(name) ?? this.#defaultLevel;
     return severityOrder.indexOf(level) >= severityOrder.indexOf(minLevel);
   }

@@ -50,7 +50,7 @@ export type Program = {
 };
 
 /** Returns the environment variable for a flag: `ETCD_MY_FLAG` for `--my-flag`. */
-export function variableOf(name: string): string {
+export function flagToEnvVar(name: string): string {
   return `ETCD_${name.toUpperCase().replaceAll('-', '_')}`;
 }
 

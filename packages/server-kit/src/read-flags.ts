@@ -1,9 +1,9 @@
 // Converts the command line and environment into a frozen configuration, or into the output and
 // exit code with which the process should end.
 import { parseGoBoolean } from '@corral/kit';
-import { Refused, collect } from './collect.js';
-import type { Collected, ConfigFile, Environment } from './collect.js';
-import { variableOf } from './program.js';
+import { Refused, collectFlags } from './collect.js';
+import type { CollectedFlags, ConfigFile, Environment } from './collect.js';
+import { flagToEnvVar } from './program.js';
 import type { Program } from './program.js';
 
 type Exit = {
@@ -23,11 +23,11 @@ export function readFlags<Config>(
     readonly environment: Environment;
     readonly file?: ConfigFile | undefined;
   },
-  convert: (collected: Collected) => Config,
+  convert: (collected: CollectedFlags) => Config,
 ): FlagsResult<Readonly<Config>> {
   const { program, words: args, environment, file } = input;
   try {
-    const collected = collect(program, args, environment, file);
+    const collected = collectFlags(program, args, environment, file);
     if (parseGoBoolean(collected.values.get('version') ?? '') === true)
       return exitResult(0, versionText(program));
     const notices = [...collected.notices, ...checkUnsupportedFlags(program, collected.values)];
@@ -73,7 +73,7 @@ function checkUnsupportedFlags(
       if (isDefault) return [];
       if (unsupportedReason === undefined)
         return [`-${name}=${value} has no effect: ${noEffectReason ?? ''}`];
-      const hint = `Remove -${name}, and unset ${variableOf(name)}`;
+      const hint = `Remove -${name}, and unset ${flagToEnvVar(name)}`;
       throw new Refused(1, `-${name}=${value} is not supported: ${unsupportedReason}. ${hint}`);
     },
   );

@@ -1,10 +1,10 @@
 // Process setup for a member or a proxy: logging, signal handling and exit.
 import { openSync, writeSync } from 'node:fs';
 import {
-  dialMapFrom,
+  createDialMap,
   dialVariable,
   errorMessage,
-  joinOwner,
+  connectToOwner,
   jsonLogger,
   randomPrng,
   systemClock,
@@ -12,7 +12,7 @@ import {
 } from '@corral/kit';
 import type { LogLevel, Logger } from '@corral/kit';
 import type { ServerContext } from './context.js';
-import { LogLevels, consoleLine } from './log-levels.js';
+import { LogLevels, formatConsoleLine } from './log-levels.js';
 import type { LogPackage } from './log-levels.js';
 import type { FlagsResult } from './read-flags.js';
 import type { LogConfig } from './settings.js';
@@ -26,7 +26,7 @@ export function configOrExit<Config>(result: FlagsResult<Config>): Config {
 }
 
 /** Opens the logs and installs handlers for SIGTERM and SIGINT. */
-export function beginProcess(
+export function initServerProcess(
   config: LogConfig & { readonly notices: readonly string[]; readonly warnings: readonly string[] },
 ): {
   readonly server: ServerProcess;
@@ -49,7 +49,7 @@ export function beginProcess(
       logger,
       loggerFor,
       setLogLevel: (level) => levels.setAll(level),
-      dialMap: dialMapFrom(process.env[dialVariable]),
+      dialMap: createDialMap(process.env[dialVariable]),
       trusted: () => trustedCertificates(process.env),
       signal: server.signal,
     },
@@ -62,7 +62,7 @@ type Stop = () => Promise<void>;
 export class ServerProcess {
   readonly #logger: Logger;
   readonly #stopping = new AbortController();
-  readonly #owner: ReturnType<typeof joinOwner>;
+  readonly #owner: ReturnType<typeof connectToOwner>;
   #stop: Stop = () => Promise.resolve();
 
   constructor(logger: Logger) {
@@ -70,7 +70,7 @@ export class ServerProcess {
     process.on('SIGTERM', (signal) => this.#onSignal(signal));
     process.on('SIGINT', (signal) => this.#onSignal(signal));
     // Exit when the owner's end of the pipe closes, because no process may outlive its owner.
-    this.#owner = joinOwner(process.env, () => process.exit(1));
+    this.#owner = connectToOwner(process.env, () => process.exit(1));
   }
 
   /** Aborted when shutdown starts. */
@@ -131,12 +131,12 @@ export class ServerProcess {
 function createLoggerFactory(config: LogConfig, levels: LogLevels): (pkg: LogPackage) => Logger {
   const writeLine = createLogWriter(config.logOutputs);
   const write =
-    config.logFormat === 'json' ? writeLine : (line: string) => writeLine(consoleLine(line));
+    config.logFormat === 'json' ? writeLine : (line: string) => writeLine(formatConsoleLine(line));
   return (pkg) =>
     jsonLogger({
       clock: systemClock,
       write,
-      enabled: (level) => levels.isOn(pkg, level),
+      enabled: (level) => levels.isEnabled(pkg, level),
       fields: { pkg },
     });
 }

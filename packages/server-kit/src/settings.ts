@@ -2,27 +2,27 @@
 // flag that a program does not have reads as empty.
 import { parseGoBoolean, parseGoUnsigned } from '@corral/kit';
 import type { LogLevel } from '@corral/kit';
-import { Refused, verifying } from './collect.js';
-import type { Collected } from './collect.js';
+import { Refused, flagVerificationError } from './collect.js';
+import type { CollectedFlags } from './collect.js';
 import { parsePackageLevels } from './log-levels.js';
 import type { Program } from './program.js';
 import {
   checkListenUrls,
   checkMetricsUrls,
-  checkSuites,
+  checkHttp2CipherSuites,
   readTls,
-  warnOfPublicCas,
+  warnAboutPublicCas,
 } from './tls-config.js';
 import { isBindable, parseInitialCluster, parseUrls } from './urls.js';
-import type { PlainUrl } from './urls.js';
+import type { BaseUrl } from './urls.js';
 
 export type LogConfig = ReturnType<typeof readLogging>;
 export type ListenConfig = ReturnType<typeof readListening>;
 
 /** Typed accessors for flag values by name. */
-export type Settings = ReturnType<typeof settingsIn>;
+export type Settings = ReturnType<typeof createSettings>;
 
-export function settingsIn({ values, given }: Collected) {
+export function createSettings({ values, given }: CollectedFlags) {
   const text = (name: string): string => values.get(name) ?? '';
   return {
     text,
@@ -30,7 +30,7 @@ export function settingsIn({ values, given }: Collected) {
     optional: (name: string): string | undefined => text(name) || undefined,
     number: (name: string): number => parseGoUnsigned(text(name)) ?? 0,
     isOn: (name: string): boolean => parseGoBoolean(text(name)) === true,
-    urls: (name: string): readonly PlainUrl[] => (text(name) === '' ? [] : parseUrls(text(name))),
+    urls: (name: string): readonly BaseUrl[] => (text(name) === '' ? [] : parseUrls(text(name))),
   };
 }
 
@@ -73,8 +73,8 @@ export function readListening(
   };
   warnings.push(
     ...checkListenUrls('client', clientUrls, clientTls, autoTls.client),
-    ...warnOfPublicCas('client', clientTls),
-    ...warnOfPublicCas('peer', peerTls),
+    ...warnAboutPublicCas('client', clientTls),
+    ...warnAboutPublicCas('peer', peerTls),
   );
   if (text('proxy') === 'off') {
     warnings.push(...checkListenUrls('peer', listenPeerUrls, peerTls, autoTls.peer));
@@ -83,7 +83,8 @@ export function readListening(
   checkMetricsUrls(listenMetricsUrls, clientTls, autoTls.client);
   if (program.name === 'etcd') {
     checkBindUrls([...listenPeerUrls, ...clientUrls, ...listenMetricsUrls]);
-    if (clientUrls.some((url) => url.startsWith('https:'))) checkSuites(text('cipher-suites'));
+    if (clientUrls.some((url) => url.startsWith('https:')))
+      checkHttp2CipherSuites(text('cipher-suites'));
   }
   return {
     listenPeerUrls,
@@ -101,10 +102,12 @@ export function readListening(
 }
 
 /** Rejects host names, because what they resolve to can change. */
-function checkBindUrls(urls: readonly PlainUrl[]): void {
+function checkBindUrls(urls: readonly BaseUrl[]): void {
   const invalidUrl = urls.find((url) => !isBindable(url));
   if (invalidUrl === undefined) return;
-  throw verifying(`expected IP in URL for binding (${invalidUrl}). Use an IP address or localhost`);
+  throw flagVerificationError(
+    `expected IP in URL for binding (${invalidUrl}). Use an IP address or localhost`,
+  );
 }
 
 /** Maps zap's level names to ours. The default is info. */
@@ -117,13 +120,15 @@ function parseLogOutputs(text: string): readonly string[] {
   const stderrAliases = ['', 'default', 'systemd/journal'];
   const names = text.split(',');
   if (names.length > 1 && names.includes('default')) {
-    throw verifying('multi logoutput for "default" is not supported yet. Use stderr instead');
+    throw flagVerificationError(
+      'multi logoutput for "default" is not supported yet. Use stderr instead',
+    );
   }
   const outputs = names.map((name) => (stderrAliases.includes(name) ? 'stderr' : name));
   return [...new Set(outputs)];
 }
 
-export function readInitialCluster(text: string): ReadonlyMap<string, readonly PlainUrl[]> {
+export function readInitialCluster(text: string): ReadonlyMap<string, readonly BaseUrl[]> {
   try {
     return parseInitialCluster(text);
   } catch (error) {
@@ -140,13 +145,13 @@ export function checkBootstrapFlags(
   const { discovery } = config;
   const methods = [given.has('initial-cluster'), discovery, config.discoverySrv];
   if (methods.filter((method) => method !== undefined && method !== false).length > 1) {
-    throw verifying(
+    throw flagVerificationError(
       'multiple discovery or bootstrap flags are set. Choose one of "initial-cluster", ' +
         '"discovery" or "discovery-srv"',
     );
   }
   if (discovery !== undefined && !isHttpUrl(discovery)) {
-    throw verifying(
+    throw flagVerificationError(
       `-discovery=${discovery} is not a valid discovery URL: expected ` +
         'http://HOST[:PORT]/TOKEN, or the same with https',
     );

@@ -3,14 +3,14 @@
 import { Resolver, lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import type { Logger } from '@corral/kit';
-import { bracketed, errorMessage, unbracketed } from '@corral/kit';
-import type { PlainUrl } from './urls.js';
+import { bracketHost, errorMessage, unbracketHost } from '@corral/kit';
+import type { BaseUrl } from './urls.js';
 import { BootstrapError } from './bootstrap-error.js';
 
 export type SrvRecord = { readonly name: string; readonly port: number };
 
 /** The interface to DNS. Both methods reject if the lookup finds nothing. */
-export interface Names {
+export interface DnsResolver {
   /** SRV records of `_service._tcp.domain`, in any order. */
   srv(name: string): Promise<readonly SrvRecord[]>;
   /** Resolves a host name to one address. An IP address resolves to itself. */
@@ -22,8 +22,8 @@ export type SrvOptions = {
   /** A suffix for the SRV service names. */
   readonly suffix?: string | undefined;
   readonly name: string;
-  readonly peerUrls: readonly PlainUrl[];
-  readonly names: Names;
+  readonly peerUrls: readonly BaseUrl[];
+  readonly names: DnsResolver;
   readonly logger: Logger;
 };
 
@@ -38,11 +38,11 @@ const services = [
  * are derived from URLs. Throws `BootstrapError` if neither service has records, or if one of this
  * member's host names does not resolve.
  */
-export async function srvCluster(options: SrvOptions): Promise<Map<string, PlainUrl[]>> {
+export async function discoverClusterBySrv(options: SrvOptions): Promise<Map<string, BaseUrl[]>> {
   const { domain, suffix, name, peerUrls, names: dns, logger } = options;
-  const localPeerUrls = new Map<string, PlainUrl>();
+  const localPeerUrls = new Map<string, BaseUrl>();
   for (const url of peerUrls) localPeerUrls.set(await resolveLocalAddress(url, dns), url);
-  const cluster = new Map<string, PlainUrl[]>();
+  const cluster = new Map<string, BaseUrl[]>();
   const failures: string[] = [];
   let unnamedCount = 0;
   for (const [baseService, scheme] of services) {
@@ -58,8 +58,8 @@ export async function srvCluster(options: SrvOptions): Promise<Map<string, Plain
         logger.warn(`couldn't resolve host ${host}:${port} during SRV discovery`);
         continue;
       }
-      const url = `${scheme}://${bracketed(host)}:${port}`;
-      const advertised = localPeerUrls.get(`${bracketed(address)}:${port}`);
+      const url = `${scheme}://${bracketHost(host)}:${port}`;
+      const advertised = localPeerUrls.get(`${bracketHost(address)}:${port}`);
       const member = advertised === undefined ? String(unnamedCount++) : name;
       cluster.set(member, [...(cluster.get(member) ?? []), url].sort());
       logger.info(`got bootstrap from DNS for ${service} at ${url}`);
@@ -87,28 +87,28 @@ export async function srvCluster(options: SrvOptions): Promise<Map<string, Plain
  * Whether two lists of URLs resolve to the same addresses, whichever host names they use (etcd 2.3,
  * pkg/netutil URLStringsEqual).
  */
-export async function sameAddresses(
-  a: readonly PlainUrl[],
-  b: readonly PlainUrl[],
-  dns: Pick<Names, 'address'>,
+export async function resolveToSameAddresses(
+  a: readonly BaseUrl[],
+  b: readonly BaseUrl[],
+  dns: Pick<DnsResolver, 'address'>,
 ): Promise<boolean> {
-  const resolve = async (urls: readonly PlainUrl[]): Promise<string> => {
+  const resolve = async (urls: readonly BaseUrl[]): Promise<string> => {
     const resolved = urls.map(async (url) => {
       const { scheme, host, port } = splitUrl(url);
       // As in etcd, localhost equals only itself, because on another machine it means a different host.
       if (host === 'localhost') return url;
       const address = await dns.address(host).catch(() => host);
-      return `${scheme}://${bracketed(address)}:${port}`;
+      return `${scheme}://${bracketHost(address)}:${port}`;
     });
     return (await Promise.all(resolved)).sort().join();
   };
   return (await resolve(a)) === (await resolve(b));
 }
 
-async function resolveLocalAddress(url: PlainUrl, dns: Names): Promise<string> {
+async function resolveLocalAddress(url: BaseUrl, dns: DnsResolver): Promise<string> {
   const { host, port } = splitUrl(url);
   try {
-    return `${bracketed(await dns.address(host))}:${port}`;
+    return `${bracketHost(await dns.address(host))}:${port}`;
   } catch (error) {
     throw new BootstrapError(
       'E_DISCOVERY',
@@ -120,10 +120,10 @@ async function resolveLocalAddress(url: PlainUrl, dns: Names): Promise<string> {
   }
 }
 
-function splitUrl(url: PlainUrl): { scheme: string; host: string; port: string } {
+function splitUrl(url: BaseUrl): { scheme: string; host: string; port: string } {
   const [, scheme = '', authority = ''] = /^(https?):\/\/(.*)$/.exec(url) ?? [];
   const colon = authority.lastIndexOf(':');
-  const host = unbracketed(authority.slice(0, colon));
+  const host = unbracketHost(authority.slice(0, colon));
   return { scheme, host, port: authority.slice(colon + 1) };
 }
 
@@ -135,7 +135,7 @@ const tries = 2;
  * resolver, which also reads the hosts file. If `servers` (address:port each) are given, both kinds
  * of query go to them instead.
  */
-export function systemNames(servers?: readonly string[]): Names {
+export function createSystemResolver(servers?: readonly string[]): DnsResolver {
   const resolver = new Resolver({ timeout: queryTimeoutMs, tries });
   if (servers !== undefined) resolver.setServers(servers);
   return {
@@ -149,3 +149,15 @@ export function systemNames(servers?: readonly string[]): Names {
     },
   };
 }
+
+// Deprecated aliases for names that earlier releases exported.
+export {
+  /** @deprecated Use `discoverClusterBySrv`. */
+  discoverClusterBySrv as srvCluster,
+  /** @deprecated Use `resolveToSameAddresses`. */
+  resolveToSameAddresses as sameAddresses,
+  /** @deprecated Use `createSystemResolver`. */
+  createSystemResolver as systemNames,
+  /** @deprecated Use `DnsResolver`. */
+  type DnsResolver as Names,
+};

@@ -82,7 +82,7 @@ function toOpenSslName(name: string): string {
  * Checks that the list includes a cipher suite that HTTP/2 clients may require. As in Go, the
  * default list does.
  */
-export function checkSuites(text: string): void {
+export function checkHttp2CipherSuites(text: string): void {
   const required = ['RSA', 'ECDSA'].map((key) => `TLS_ECDHE_${key}_WITH_AES_128_GCM_SHA256`);
   const names = text.split(',').filter((name) => name !== '');
   if (names.length === 0 || names.some((name) => required.includes(name))) return;
@@ -107,7 +107,7 @@ export function checkMetricsUrls(
 }
 
 /** Without a private CA, anyone can obtain a certificate that is accepted. */
-export function warnOfPublicCas(side: TlsSide, files: TlsFileNames): string[] {
+export function warnAboutPublicCas(side: TlsSide, files: TlsFileNames): string[] {
   if (!files.clientCertAuth || files.caFiles.length > 0 || files.certFile === undefined) return [];
   const prefix = side === 'peer' ? 'peer-' : '';
   return [

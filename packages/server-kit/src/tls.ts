@@ -3,7 +3,7 @@
 import { X509Certificate } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { TlsFiles, issueCertificates, unbracketed } from '@corral/kit';
+import { TlsFiles, issueCertificates, unbracketHost } from '@corral/kit';
 import type { TlsFileNames } from '@corral/kit';
 import type { ServerContext } from './context.js';
 import type { ListenConfig } from './settings.js';
@@ -49,7 +49,7 @@ function resolveTlsFiles(
   const configured = side === 'peer' ? config.peerTls : config.clientTls;
   if (!config.autoTls[side] || configured.certFile !== undefined) return configured;
   const dir = join(config.dataDir, 'fixtures', side);
-  const generated = ownCertificate({
+  const generated = ensureAutoTlsCertificate({
     folder: dir,
     urls,
     days: config.autoTls.days,
@@ -80,7 +80,7 @@ function isHttps(url: string): boolean {
  * `--peer-auto-tls`). The files are stored where etcd stores them, and are reused until they
  * expire.
  */
-export function ownCertificate(options: {
+export function ensureAutoTlsCertificate(options: {
   readonly folder: string;
   /** The certificate covers the hosts of these URLs. */
   readonly urls: readonly string[];
@@ -91,7 +91,7 @@ export function ownCertificate(options: {
   const { folder: dir, urls, days, now } = options;
   const [certFile, keyFile] = [join(dir, 'cert.pem'), join(dir, 'key.pem')];
   if (!isUnexpiredCertificate(certFile, now)) {
-    const hosts = [...new Set(urls.map((url) => unbracketed(new URL(url).hostname)))];
+    const hosts = [...new Set(urls.map((url) => unbracketHost(new URL(url).hostname)))];
     const { server } = issueCertificates({ authorityName: 'etcd', hosts, now, days });
     mkdirSync(dir, { recursive: true, mode: 0o700 });
     writeFileSync(keyFile, server.key, { mode: 0o600 });

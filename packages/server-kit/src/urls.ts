@@ -1,15 +1,15 @@
 // Parses the URL lists of etcd's flags. Each URL is http or https, with a host and port but no
 // path. A list is comma-separated, and is trimmed and sorted (etcd 2.3, pkg/types/urls.go).
 import { isIP } from 'node:net';
-import { CodedError, bracketed, unbracketed } from '@corral/kit';
+import { CodedError, bracketHost, unbracketHost } from '@corral/kit';
 
 export class UrlError extends CodedError<'E_URL'> {}
 
 /** A URL in the form that etcd's flags require: scheme://host:port. */
-export type PlainUrl = string;
+export type BaseUrl = string;
 
 /** Parses a comma-separated list. Throws `UrlError` with etcd's message. */
-export function parseUrls(text: string): PlainUrl[] {
+export function parseUrls(text: string): BaseUrl[] {
   const parts = text.split(',').map((part) => part.trim());
   if (parts.length === 0 || parts.every((part) => part === '')) {
     throw new UrlError('E_URL', 'no valid URLs given');
@@ -18,7 +18,7 @@ export function parseUrls(text: string): PlainUrl[] {
 }
 
 /** Parses one URL. Throws `UrlError` with etcd's message. */
-export function parseUrl(text: string): PlainUrl {
+export function parseUrl(text: string): BaseUrl {
   const match = /^([a-z][a-z0-9+.-]*):\/\/([^/?#]*)([^?#]*)/i.exec(text);
   const [, rawScheme = '', authority = '', path = ''] = match ?? [];
   const scheme = rawScheme.toLowerCase();
@@ -42,9 +42,9 @@ export function parseUrl(text: string): PlainUrl {
  * Whether the host is an IP address or `localhost`. Other names and an empty host are not bindable
  * (etcd 3.6, checkBindURLs).
  */
-export function isBindable(url: PlainUrl): boolean {
+export function isBindable(url: BaseUrl): boolean {
   const host = url.replace(/^https?:\/\//, '').replace(/:\d+$/, '');
-  return host === 'localhost' || isIP(unbracketed(host)) !== 0;
+  return host === 'localhost' || isIP(unbracketHost(host)) !== 0;
 }
 
 export type ListenAddress = {
@@ -55,22 +55,22 @@ export type ListenAddress = {
 };
 
 /** Returns the host and port to listen on. A host name is left for the listener to resolve. */
-export function listenAddress(url: PlainUrl): ListenAddress {
+export function parseListenAddress(url: BaseUrl): ListenAddress {
   const { hostname, port } = new URL(url.replace(/^https?:/, 'ws:'));
   return {
-    host: unbracketed(hostname),
+    host: unbracketHost(hostname),
     port: Number(port === '' ? 80 : port),
     secure: url.startsWith('https:'),
   };
 }
 
-export function urlOf({ host, port, secure }: ListenAddress): PlainUrl {
-  return `${secure ? 'https' : 'http'}://${bracketed(host)}:${port}`;
+export function formatListenUrl({ host, port, secure }: ListenAddress): BaseUrl {
+  return `${secure ? 'https' : 'http'}://${bracketHost(host)}:${port}`;
 }
 
 /** Parses `name=url,name=url2,other=url3` into a map from names to sorted URLs. */
-export function parseInitialCluster(text: string): Map<string, PlainUrl[]> {
-  const members = new Map<string, PlainUrl[]>();
+export function parseInitialCluster(text: string): Map<string, BaseUrl[]> {
+  const members = new Map<string, BaseUrl[]>();
   for (const part of text.split(',').map((entry) => entry.trim())) {
     if (part === '') continue;
     const equals = part.indexOf('=');

@@ -8,13 +8,13 @@ import { createServer as createTlsServer } from 'node:https';
 import { connect } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { isAllowedRedirect } from '@corral/kit/http';
-import { makeTemporary } from '@corral/kit/temporary';
-import { makeAuthority, opensslFound } from '@corral/kit/testing';
+import { makeTempDir } from '@corral/kit/temporary';
+import { createTestAuthority, hasOpenssl } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { discoveryExchange } from '../src/discovery-http.js';
+import { sendDiscoveryRequest } from '../src/discovery-http.js';
 
 function makeTestDir(): string {
-  const path = makeTemporary();
+  const path = makeTempDir();
   onTestFinished(() => rmSync(path, { recursive: true, force: true }));
   return path;
 }
@@ -65,15 +65,15 @@ function createFakeProxy(port: () => number, requests: string[]): Server {
   return server;
 }
 
-describe.runIf(opensslFound)('discovery over https', () => {
+describe.runIf(hasOpenssl)('discovery over https', () => {
   it('connects to an IPv6 address that the certificate covers', async () => {
-    const ca = makeAuthority(makeTestDir());
+    const ca = createTestAuthority(makeTestDir());
     const pair = ca.issue('v6', { san: 'IP:::1' });
     const tls = { cert: readFileSync(pair.cert), key: readFileSync(pair.key) };
     await using server = await listen(createTlsServer(tls, helloHandler), '::1');
     const trusted = () => [readFileSync(ca.cert, 'utf8')];
 
-    const response = await discoveryExchange(
+    const response = await sendDiscoveryRequest(
       { ...baseOptions, trusted, proxy: undefined },
       getRequest(`https://[::1]:${server.port}/T`),
     );
@@ -82,7 +82,7 @@ describe.runIf(opensslFound)('discovery over https', () => {
   });
 
   it('tunnels through a proxy that requires a user and password', async () => {
-    const ca = makeAuthority(makeTestDir());
+    const ca = createTestAuthority(makeTestDir());
     const pair = ca.issue('node', { san: 'DNS:discovery.test' });
     const tls = { cert: readFileSync(pair.cert), key: readFileSync(pair.key) };
     await using server = await listen(createTlsServer(tls, helloHandler));
@@ -90,7 +90,7 @@ describe.runIf(opensslFound)('discovery over https', () => {
     await using proxy = await listen(createFakeProxy(() => server.port, requests));
     const trusted = () => [readFileSync(ca.cert, 'utf8')];
 
-    const response = await discoveryExchange(
+    const response = await sendDiscoveryRequest(
       { ...baseOptions, trusted, proxy: `http://me:p%40ss@127.0.0.1:${proxy.port}` },
       getRequest('https://discovery.test/T'),
     );
@@ -105,7 +105,7 @@ describe('discovery through a proxy', () => {
     const requests: string[] = [];
     await using proxy = await listen(createFakeProxy(() => 0, requests));
 
-    const response = await discoveryExchange(
+    const response = await sendDiscoveryRequest(
       { ...baseOptions, proxy: `me:p%40ss@127.0.0.1:${proxy.port}` },
       getRequest('http://discovery.test/T'),
     );
@@ -120,7 +120,7 @@ describe('discovery through a proxy', () => {
       await using proxy = await listen(createFakeProxy(() => 0, []));
       const options = { ...baseOptions, proxy: `127.0.0.1:${proxy.port}` };
 
-      const result = discoveryExchange(options, getRequest(`${scheme}://discovery.test/T`));
+      const result = sendDiscoveryRequest(options, getRequest(`${scheme}://discovery.test/T`));
 
       await expect(result).rejects.toThrow(
         /^the proxy responded with status 407 to the request for discovery.test(:443)?\. Specify its user and/,
@@ -149,7 +149,7 @@ describe('discovery redirects', () => {
       }),
     );
     const getPath = (path: string) =>
-      discoveryExchange(
+      sendDiscoveryRequest(
         { ...baseOptions, proxy: undefined },
         getRequest(`http://127.0.0.1:${server.port}${path}`),
       );

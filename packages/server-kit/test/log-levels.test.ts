@@ -46,10 +46,10 @@ describe('LogLevels', () => {
       ]),
     );
 
-    expect(levels.isOn('etcdserver', 'debug')).toBe(false);
-    expect(levels.isOn('etcdserver', 'info')).toBe(true);
-    expect(levels.isOn('rafthttp', 'debug')).toBe(true);
-    expect(levels.isOn('wal', 'warn')).toBe(false);
+    expect(levels.isEnabled('etcdserver', 'debug')).toBe(false);
+    expect(levels.isEnabled('etcdserver', 'info')).toBe(true);
+    expect(levels.isEnabled('rafthttp', 'debug')).toBe(true);
+    expect(levels.isEnabled('wal', 'warn')).toBe(false);
   });
 
   it('applies the level of * to all other packages', () => {
@@ -61,8 +61,8 @@ describe('LogLevels', () => {
       ]),
     );
 
-    expect(levels.isOn('etcdmain', 'warn')).toBe(false);
-    expect(levels.isOn('wal', 'debug')).toBe(true);
+    expect(levels.isEnabled('etcdmain', 'warn')).toBe(false);
+    expect(levels.isEnabled('wal', 'debug')).toBe(true);
   });
 
   it('uses one level for all packages after setAll()', () => {
@@ -70,7 +70,7 @@ describe('LogLevels', () => {
 
     levels.setAll('debug');
 
-    expect(levels.isOn('wal', 'debug')).toBe(true);
-    expect(levels.isOn('etcdserver', 'debug')).toBe(true);
+    expect(levels.isEnabled('wal', 'debug')).toBe(true);
+    expect(levels.isEnabled('etcdserver', 'debug')).toBe(true);
   });
 });

@@ -1,5 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { UrlError, listenAddress, parseInitialCluster, parseUrl, parseUrls } from '../src/urls.js';
+import {
+  UrlError,
+  parseListenAddress,
+  parseInitialCluster,
+  parseUrl,
+  parseUrls,
+} from '../src/urls.js';
 
 describe('parseUrl', () => {
   it.each([
@@ -60,6 +66,6 @@ describe('parseListenAddress', () => {
     ['http://localhost:0', { host: 'localhost', port: 0, secure: false }],
     ['https://0.0.0.0:443', { host: '0.0.0.0', port: 443, secure: true }],
   ])('parses %s', (url, address) => {
-    expect(listenAddress(url)).toEqual(address);
+    expect(parseListenAddress(url)).toEqual(address);
   });
 });

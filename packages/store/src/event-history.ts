@@ -7,7 +7,7 @@ import type { RemovedNames } from './removed-names.js';
 export type HistoryRecord = {
   readonly event: Event;
   /** The names below a removed directory. Undefined for all other events. */
-  readonly vanished: RemovedNames | undefined;
+  readonly removedNames: RemovedNames | undefined;
 };
 
 export class EventHistory {

@@ -8,7 +8,7 @@ export type {
   SnapshotInProgress,
   StoreOptions,
   WatchOptions,
-  WatchRefused,
+  WatchRejected,
   WatchResult,
   Watcher,
 } from './store.js';
@@ -27,3 +27,9 @@ export type { StoreError, StoreErrorCode, StoreSnapshotErrorCode } from './error
 
 // Path normalization
 export { cleanPath } from './path.js';
+
+// Deprecated aliases for names that earlier releases exported.
+export type {
+  /** @deprecated Use `WatchRejected`. */
+  WatchRejected as WatchRefused,
+} from './store.js';

@@ -4,9 +4,9 @@
 import type { NodeView } from './event.js';
 import type { NodeContent, TreeNode } from './node.js';
 import { childKey, isHiddenName } from './path.js';
-import type { Picture, Pictures } from './pictures.js';
+import type { ReadView, ReadViewRegistry } from './pictures.js';
 import { SortedNodes } from './sorted-nodes.js';
-import { viewOf } from './views.js';
+import { toNodeView } from './views.js';
 
 export type ListingOptions = { readonly recursive: boolean; readonly sorted: boolean };
 
@@ -41,24 +41,24 @@ type OpenDirectory = {
 };
 
 export class TreeListing implements Listing {
-  readonly #readViews: Pictures;
+  readonly #readViews: ReadViewRegistry;
   readonly #options: ListingOptions;
   readonly #stack: OpenDirectory[] = [];
-  #readView: Picture | undefined;
+  #readView: ReadView | undefined;
   #root: { readonly node: TreeNode; readonly key: string } | undefined;
 
-  constructor(readViews: Pictures, node: TreeNode, key: string, options: ListingOptions) {
+  constructor(readViews: ReadViewRegistry, node: TreeNode, key: string, options: ListingOptions) {
     this.#readViews = readViews;
     this.#options = options;
     this.#root = { node, key };
   }
 
   hold(onLost: () => void): void {
-    this.#readView ??= this.#readViews.begin(onLost);
+    this.#readView ??= this.#readViews.open(onLost);
   }
 
   end(): void {
-    this.#readView?.end();
+    this.#readView?.close();
     this.#stack.length = 0;
     this.#root = undefined;
   }
@@ -100,7 +100,7 @@ export class TreeListing implements Listing {
 
   #visit(node: TreeNode, key: string, listsChildren: boolean): ListingPart {
     const content: NodeContent = this.#readView?.contentOf(node) ?? node;
-    const view = viewOf(content, key);
+    const view = toNodeView(content, key);
     if (!view.dir || !listsChildren) return { at: 'leaf', node: view };
     const nodes = this.#readView?.childrenOf(node) ?? [...(node.children?.values() ?? [])];
     this.#stack.push({

@@ -5,7 +5,7 @@
 export type Children = Map<string, TreeNode>;
 
 /** The epoch of nodes that always exist: the root and the namespace roots. */
-export const epochAlways = -1;
+export const builtinEpoch = -1;
 
 /** A node's data, apart from its position in the tree. */
 export type NodeContent = {
@@ -54,7 +54,7 @@ export class TreeNode {
 }
 
 /** Returns the full key of a node that is in the tree. */
-export function keyOf(node: TreeNode): string {
+export function fullKeyOf(node: TreeNode): string {
   if (node.parent === undefined) return '/';
   let key = '';
   for (let ancestor = node; ancestor.parent !== undefined; ancestor = ancestor.parent)

@@ -33,12 +33,12 @@ export function parentPath(path: string): string {
 }
 
 /** Returns the last segment of a clean path, or '' for the root. */
-export function lastName(path: string): string {
+export function baseName(path: string): string {
   return path.slice(path.lastIndexOf('/') + 1);
 }
 
 /** Splits a clean path into its segments. The root has none. */
-export function segmentsOf(path: string): readonly string[] {
+export function splitPath(path: string): readonly string[] {
   return path === '/' ? [] : path.slice(1).split('/');
 }
 
@@ -60,7 +60,7 @@ export function compareNames(left: string, right: string): number {
  * Returns a copy of `name` that shares no memory with it. In V8, a substring keeps its parent
  * string alive, so a short name could retain the whole request that it came from.
  */
-export function ownCopy(name: string): string {
+export function detachString(name: string): string {
   // V8 already copies substrings shorter than 13 code units. Very long names are not worth passing
   // as an argument list.
   if (name.length < 13 || name.length > 1024) return name;

@@ -17,12 +17,12 @@ type Layer = {
 /** Approximate memory overhead of a layer entry, excluding its value. */
 const entryOverheadBytes = 200;
 
-export class Pictures {
+export class ReadViewRegistry {
   /** The number of views opened so far. A node created now appears only in views opened later. */
   epoch = 0;
   readonly #bytesMax: number;
   /** Oldest first. */
-  readonly #openViews: Picture[] = [];
+  readonly #openViews: ReadView[] = [];
   #newestLayer: Layer | undefined;
   /** Total bytes ever saved for views. */
   #savedBytes = 0;
@@ -36,19 +36,19 @@ export class Pictures {
   }
 
   /** Opens a view of the current tree. If `onLost` is given, the view may be evicted. */
-  begin(onLost?: () => void): Picture {
+  open(onLost?: () => void): ReadView {
     this.epoch += 1;
     const layer: Layer = { contents: new Map(), removed: new Map(), newer: undefined };
     if (this.#newestLayer !== undefined) this.#newestLayer.newer = layer;
     this.#newestLayer = layer;
     const init = { epoch: this.epoch, layer, bytesBefore: this.#savedBytes, onLost };
-    const view = new Picture(init, (closed) => this.#close(closed));
+    const view = new ReadView(init, (closed) => this.#close(closed));
     this.#openViews.push(view);
     return view;
   }
 
   /** Saves the content of `node`. Call it before modifying the node in place. */
-  keepContent(node: TreeNode): void {
+  saveContent(node: TreeNode): void {
     const layer = this.#newestLayer;
     if (layer === undefined || node.epoch >= this.epoch || layer.contents.has(node)) return;
     const { value, createdIndex, modifiedIndex, expiration } = node;
@@ -57,7 +57,7 @@ export class Pictures {
   }
 
   /** Saves `node` and its subtree. Call it before removing the node from its directory. */
-  keepRemoved(node: TreeNode): void {
+  saveRemoved(node: TreeNode): void {
     const { parent } = node;
     const layer = this.#newestLayer;
     if (layer === undefined || parent === undefined || node.epoch >= this.epoch) return;
@@ -68,7 +68,7 @@ export class Pictures {
   }
 
   /** Accounts for the memory of a descendant of a removed node. */
-  keepBelow(node: TreeNode): void {
+  chargeRemovedDescendant(node: TreeNode): void {
     if (node.epoch < this.epoch) this.#chargeBytes(node.value);
   }
 
@@ -78,12 +78,12 @@ export class Pictures {
     for (;;) {
       const oldest = this.#openViews.find(({ onLost }) => onLost !== undefined);
       if (oldest === undefined || this.#savedBytes - oldest.bytesBefore <= this.#bytesMax) return;
-      oldest.end();
+      oldest.close();
       oldest.onLost?.();
     }
   }
 
-  #close(view: Picture): void {
+  #close(view: ReadView): void {
     const index = this.#openViews.indexOf(view);
     if (index >= 0) this.#openViews.splice(index, 1);
     if (this.#openViews.length === 0) this.#newestLayer = undefined;
@@ -97,16 +97,16 @@ type ReadViewInit = {
   readonly onLost: (() => void) | undefined;
 };
 
-export class Picture {
+export class ReadView {
   readonly bytesBefore: number;
   readonly onLost: (() => void) | undefined;
   readonly #epoch: number;
   readonly #layer: Layer;
-  readonly #onClose: (view: Picture) => void;
+  readonly #onClose: (view: ReadView) => void;
 
   constructor(
     { epoch, layer, bytesBefore, onLost }: ReadViewInit,
-    onClose: (view: Picture) => void,
+    onClose: (view: ReadView) => void,
   ) {
     this.#epoch = epoch;
     this.#layer = layer;
@@ -141,7 +141,7 @@ export class Picture {
   }
 
   /** Stops saving state for this view. Safe to call more than once. */
-  end(): void {
+  close(): void {
     this.#onClose(this);
   }
 }

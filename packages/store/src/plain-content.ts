@@ -2,9 +2,9 @@
 // structures, preserving their indexes and expirations.
 import type { Event } from './event.js';
 import { EventHistory } from './event-history.js';
-import { keyOf } from './node.js';
+import { fullKeyOf } from './node.js';
 import type { NodeContent, TreeNode } from './node.js';
-import { cleanPath, lastName, parentPath } from './path.js';
+import { cleanPath, baseName, parentPath } from './path.js';
 import type { ContentOptions, StoreContent } from './snapshot-reader.js';
 import { newCounters } from './store-stats.js';
 import type { Counters } from './store-stats.js';
@@ -23,7 +23,7 @@ export type PlainContent = {
 };
 
 /** Throws a `RangeError` if a node has no parent directory or appears twice. */
-export function fromPlain(content: PlainContent, options: ContentOptions): StoreContent {
+export function importContent(content: PlainContent, options: ContentOptions): StoreContent {
   const { index } = content;
   const tree = new Tree(options.namespaces);
   for (const node of content.nodes) addNode(tree, node);
@@ -31,16 +31,22 @@ export function fromPlain(content: PlainContent, options: ContentOptions): Store
   // Imported events do not list the children of a removed directory, so a watch on such a child
   // that starts in the past misses the removal.
   for (const event of trailingEvents(content.events, index))
-    history.add({ event, vanished: undefined });
+    history.add({ event, removedNames: undefined });
   return { index, counters: { ...newCounters(), ...content.counters }, tree, history };
 }
 
 /** Yields the nodes below `root`, each directory before its children. */
-export function* plainNodes(root: TreeNode): Generator<PlainNode> {
+export function* exportNodes(root: TreeNode): Generator<PlainNode> {
   const stack = [...(root.children?.values() ?? [])];
   for (let node = stack.pop(); node !== undefined; node = stack.pop()) {
     const { value, createdIndex, modifiedIndex, ttl } = node;
-    yield { path: keyOf(node), value, createdIndex, modifiedIndex, expiration: ttl?.expiration };
+    yield {
+      path: fullKeyOf(node),
+      value,
+      createdIndex,
+      modifiedIndex,
+      expiration: ttl?.expiration,
+    };
     for (const child of node.children?.values() ?? []) stack.push(child);
   }
 }
@@ -55,7 +61,7 @@ function addNode(tree: Tree, node: PlainNode): void {
       existing === undefined ? `${path} has no parent directory` : `${path} appears twice`,
     );
   }
-  tree.fill(tree.add(parent, lastName(path), node.value, node.createdIndex), node);
+  tree.setMetadata(tree.add(parent, baseName(path), node.value, node.createdIndex), node);
 }
 
 /**

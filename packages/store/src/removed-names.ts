@@ -17,12 +17,12 @@ export class RemovedNames {
   }
 
   /** Collects the names below a directory that has been removed from its tree. */
-  static below(root: TreeNode, onRemoved: (node: TreeNode) => void): RemovedNames {
+  static fromDirectory(root: TreeNode, onRemoved: (node: TreeNode) => void): RemovedNames {
     return new RemovedNames(root, onRemoved);
   }
 
   /** Restores the names from the result of `pack`. */
-  static from(packed: string): RemovedNames {
+  static fromPacked(packed: string): RemovedNames {
     const names = new RemovedNames(undefined, () => undefined);
     names.#packed = packed;
     return names;
@@ -57,13 +57,13 @@ export class RemovedNames {
    * descendants and then by an empty name. Unlike a list of paths, this stays linear in size
    * however deep the tree is.
    */
-  packed(): string {
+  pack(): string {
     this.step(Infinity);
     return this.#packed;
   }
 
   /** True if the relative path existed below the directory. */
-  include(path: string): boolean {
+  includes(path: string): boolean {
     const segments = path.split('/');
     if (this.#root === undefined) return packedNamesInclude(this.#packed, segments);
     let current: TreeNode | undefined = this.#root;

@@ -75,10 +75,7 @@ export function readNode(reader: ByteReader): NodeRecord {
   return { name, content: readContent(reader, flags) };
 }
 
-export function writeEvent(
-  writer: ByteWriter,
-  { event, vanished: removedNames }: HistoryRecord,
-): void {
+export function writeEvent(writer: ByteWriter, { event, removedNames }: HistoryRecord): void {
   writer.byte(recordTag.event);
   writer.byte(actions.indexOf(event.action));
   writer.byte(
@@ -90,7 +87,7 @@ export function writeEvent(
   writer.integer(event.storeIndex);
   writeNodeView(writer, event.node);
   if (event.prevNode !== undefined) writeNodeView(writer, event.prevNode);
-  if (removedNames !== undefined) writer.utf8(removedNames.packed());
+  if (removedNames !== undefined) writer.utf8(removedNames.pack());
 }
 
 /** Returns undefined if the action is unknown to this version. */
@@ -101,7 +98,7 @@ export function readEvent(reader: ByteReader): HistoryRecord | undefined {
   const storeIndex = reader.integer();
   const node = readNodeView(reader);
   const prevNode = (flags & 4) === 0 ? undefined : readNodeView(reader);
-  const removedNames = (flags & 8) === 0 ? undefined : RemovedNames.from(reader.utf8());
+  const removedNames = (flags & 8) === 0 ? undefined : RemovedNames.fromPacked(reader.utf8());
   const event: Event = {
     action,
     node,
@@ -110,7 +107,7 @@ export function readEvent(reader: ByteReader): HistoryRecord | undefined {
     refresh: (flags & 1) !== 0,
     created: (flags & 2) !== 0,
   };
-  return { event, vanished: removedNames };
+  return { event, removedNames };
 }
 
 export function writeEnd(writer: ByteWriter, end: EndRecord): void {

@@ -159,7 +159,7 @@ class ContentBuilder {
     if (existing !== undefined) {
       if (!this.#placeholders.delete(existing))
         return throwDamaged(`a node appears twice: ${name}`);
-      this.#tree.fill(existing, content);
+      this.#tree.setMetadata(existing, content);
       return;
     }
     // For files, it is cheaper to detect a duplicate afterward, from the unchanged size.

@@ -16,7 +16,7 @@ import {
   writeMove,
   writeNode,
 } from './snapshot-format.js';
-import type { Picture } from './pictures.js';
+import type { ReadView } from './pictures.js';
 import type { Tree } from './tree.js';
 
 /** Skipping a node counts as this many bytes of work. */
@@ -26,7 +26,7 @@ const namesPerStep = 1_000;
 
 export class SnapshotWriter {
   readonly #tree: Tree;
-  readonly #readView: Picture;
+  readonly #readView: ReadView;
   readonly #writer = new ByteWriter();
   #events: readonly HistoryRecord[];
   /** The directories being traversed, each with the position of its next child. */
@@ -40,14 +40,14 @@ export class SnapshotWriter {
 
   constructor(tree: Tree, head: HeadRecord, events: readonly HistoryRecord[]) {
     this.#tree = tree;
-    this.#readView = tree.pictures.begin();
+    this.#readView = tree.readViews.open();
     this.#events = events;
     this.#directory = tree.root;
     this.#enter(tree.root);
     writeHead(this.#writer, head);
   }
 
-  get isOver(): boolean {
+  get isFinished(): boolean {
     return this.#finished;
   }
 
@@ -67,7 +67,7 @@ export class SnapshotWriter {
   /** Abandons the snapshot. Safe to call after it has finished. */
   cancel(): void {
     this.#finished = true;
-    this.#readView.end();
+    this.#readView.close();
     this.#stack.length = 0;
     this.#events = [];
   }
@@ -76,7 +76,7 @@ export class SnapshotWriter {
   #step(): boolean {
     const record = this.#events[this.#eventsWritten];
     if (record !== undefined) {
-      if (record.vanished?.step(namesPerStep) === false) return false;
+      if (record.removedNames?.step(namesPerStep) === false) return false;
       writeEvent(this.#writer, record);
       this.#eventsWritten += 1;
       return false;

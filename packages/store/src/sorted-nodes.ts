@@ -3,7 +3,7 @@
 import type { TreeNode } from './node.js';
 import { compareNames } from './path.js';
 
-type Run = { readonly nodes: readonly TreeNode[]; at: number };
+type Run = { readonly nodes: readonly TreeNode[]; position: number };
 
 /** A run of this length sorts in a fraction of a millisecond. */
 const runLength = 1_000;
@@ -26,16 +26,16 @@ export class SortedNodes {
     if (this.#sortedCount < this.#nodes.length) {
       const nodes = this.#nodes.slice(this.#sortedCount, this.#sortedCount + runLength);
       this.#sortedCount += nodes.length;
-      this.#runs.push({ nodes: nodes.sort((a, b) => compareNames(a.name, b.name)), at: 0 });
+      this.#runs.push({ nodes: nodes.sort((a, b) => compareNames(a.name, b.name)), position: 0 });
       // A sorted array is a valid heap.
       if (this.#sortedCount === this.#nodes.length) this.#runs.sort(compareRuns);
       return nodes.length * Math.ceil(Math.log2(nodes.length + 1));
     }
     const [run] = this.#runs;
-    const node = run?.nodes[run.at];
+    const node = run?.nodes[run.position];
     if (run === undefined || node === undefined) return undefined;
-    run.at += 1;
-    if (run.at === run.nodes.length) {
+    run.position += 1;
+    if (run.position === run.nodes.length) {
       const last = this.#runs.pop();
       if (last !== undefined && last !== run) this.#runs[0] = last;
     }
@@ -62,5 +62,8 @@ export class SortedNodes {
 }
 
 function compareRuns(left: Run, right: Run): number {
-  return compareNames(left.nodes[left.at]?.name ?? '', right.nodes[right.at]?.name ?? '');
+  return compareNames(
+    left.nodes[left.position]?.name ?? '',
+    right.nodes[right.position]?.name ?? '',
+  );
 }

@@ -11,7 +11,7 @@ import { TreeListing } from './listing.js';
 import type { Listing } from './listing.js';
 import type { TreeNode } from './node.js';
 import { cleanPath } from './path.js';
-import { fromPlain, plainNodes } from './plain-content.js';
+import { importContent, exportNodes } from './plain-content.js';
 import type { PlainContent, PlainNode } from './plain-content.js';
 import { readSnapshot } from './snapshot-reader.js';
 import type { ContentOptions, StoreContent } from './snapshot-reader.js';
@@ -19,9 +19,9 @@ import { SnapshotWriter } from './snapshot-writer.js';
 import type { Counters, StoreStats } from './store-stats.js';
 import { countWrite, newCounters } from './store-stats.js';
 import { Tree } from './tree.js';
-import { listingOf, viewOf } from './views.js';
+import { toNodeViewWithChildren, toNodeView } from './views.js';
 import type { EventListener } from './watch-hub.js';
-import { HubWatcher, WatchHub, sees } from './watch-hub.js';
+import { HubWatcher, WatchHub, matchesRecord } from './watch-hub.js';
 import type { Change, WriteCommand } from './writes.js';
 import { expireNode, write } from './writes.js';
 
@@ -51,8 +51,8 @@ export interface Watcher {
 }
 
 type Rejected = { readonly ok: false; readonly error: StoreError };
-export type WatchRefused = Rejected;
-export type WatchResult = { readonly ok: true; readonly watcher: Watcher } | WatchRefused;
+export type WatchRejected = Rejected;
+export type WatchResult = { readonly ok: true; readonly watcher: Watcher } | WatchRejected;
 export type ListResult =
   | { readonly ok: true; readonly file: NodeView }
   | { readonly ok: true; readonly listing: Listing }
@@ -116,7 +116,7 @@ export class Store {
   expire(now: number, limit = Infinity): readonly Event[] {
     const events: Event[] = [];
     while (events.length < limit) {
-      const node = this.#tree.soonest();
+      const node = this.#tree.nextToExpire();
       if (node?.expiration === undefined || node.expiration > now) break;
       const change = expireNode(this.#tree, this.#index + 1, node);
       this.#counters.expireCount += 1;
@@ -143,7 +143,7 @@ export class Store {
       ok: true,
       event: {
         action: 'get',
-        node: listingOf(node, key, options),
+        node: toNodeViewWithChildren(node, key, options),
         prevNode: undefined,
         storeIndex: this.#index,
         refresh: false,
@@ -157,8 +157,8 @@ export class Store {
     const key = cleanPath(path);
     const node = this.#findForRead(key);
     if (node === undefined) return this.#rejectMissing(key);
-    if (node.value !== undefined) return { ok: true, file: viewOf(node, key) };
-    return { ok: true, listing: new TreeListing(this.#tree.pictures, node, key, options) };
+    if (node.value !== undefined) return { ok: true, file: toNodeView(node, key) };
+    return { ok: true, listing: new TreeListing(this.#tree.readViews, node, key, options) };
   }
 
   /**
@@ -204,7 +204,7 @@ export class Store {
    * progress.
    */
   beginSnapshot(): SnapshotInProgress {
-    if (this.#snapshot?.isOver === false) {
+    if (this.#snapshot?.isFinished === false) {
       throw new StoreSnapshotError(
         'E_SNAPSHOT_BUSY',
         'cannot begin a snapshot of the store while another one is written; finish or cancel it',
@@ -240,12 +240,12 @@ export class Store {
 
   /** Replaces the store's content, as `restore` does, with content imported from another program. */
   load(content: PlainContent): void {
-    this.#replaceContent(fromPlain(content, this.#contentOptions()));
+    this.#replaceContent(importContent(content, this.#contentOptions()));
   }
 
   /** Returns all nodes, including hidden ones, in the format that `load` accepts. */
   nodes(): Iterable<PlainNode> {
-    return plainNodes(this.#tree.root);
+    return exportNodes(this.#tree.root);
   }
 
   #findForRead(key: string): TreeNode | undefined {
@@ -255,13 +255,13 @@ export class Store {
   }
 
   #rejectMissing(key: string): Rejected {
-    const { code, cause } = this.#tree.blockage(key);
+    const { code, cause } = this.#tree.explainMissing(key);
     return this.#reject(code, cause);
   }
 
-  #commit({ event, detached, vanished: removedNames }: Change): void {
+  #commit({ event, detached, removedNames }: Change): void {
     this.#index = event.storeIndex;
-    this.#history.add({ event, vanished: removedNames });
+    this.#history.add({ event, removedNames });
     this.#hub.notify(event, detached);
   }
 
@@ -283,7 +283,7 @@ export class Store {
   #replay(watcher: HubWatcher, fromIndex: number): void {
     for (let index = fromIndex; index <= this.#history.lastIndex; index += 1) {
       const record = this.#history.at(index);
-      if (record === undefined || !sees(watcher, record)) continue;
+      if (record === undefined || !matchesRecord(watcher, record)) continue;
       if (!watcher.stream) this.#hub.close(watcher);
       watcher.listener(record.event);
       if (watcher.closed) return;

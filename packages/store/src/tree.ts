@@ -1,9 +1,9 @@
 // The tree of nodes. Only this class may mutate nodes, because open read views must be notified
 // before every change. The command semantics are in writes.ts.
-import { TreeNode, epochAlways } from './node.js';
+import { TreeNode, builtinEpoch } from './node.js';
 import type { NodeContent } from './node.js';
-import { childKey, ownCopy, segmentsOf } from './path.js';
-import { Pictures } from './pictures.js';
+import { childKey, detachString, splitPath } from './path.js';
+import { ReadViewRegistry } from './pictures.js';
 import { RemovedNames } from './removed-names.js';
 import { TtlHeap } from './ttl-heap.js';
 
@@ -16,27 +16,27 @@ export class Tree {
   readonly root: TreeNode;
   /** May contain removed nodes until `tidy` has processed them. See `nextToExpire`. */
   readonly expiring = new TtlHeap();
-  readonly pictures = new Pictures(readViewBytesMax);
+  readonly readViews = new ReadViewRegistry(readViewBytesMax);
   readonly #readOnlyNodes = new Set<TreeNode>();
   /** Removed directories whose cleanup has not finished. */
   readonly #pendingCleanups: RemovedNames[] = [];
 
   /** `namespaces` are directories that always exist and cannot be modified themselves. */
   constructor(namespaces: readonly string[]) {
-    this.root = new TreeNode('', undefined, undefined, 0, epochAlways);
+    this.root = new TreeNode('', undefined, undefined, 0, builtinEpoch);
     this.#readOnlyNodes.add(this.root);
     for (const path of namespaces) {
       let current = this.root;
-      for (const name of segmentsOf(path)) {
+      for (const name of splitPath(path)) {
         current =
-          current.children?.get(name) ?? this.#attach(current, name, undefined, 0, epochAlways);
+          current.children?.get(name) ?? this.#attach(current, name, undefined, 0, builtinEpoch);
         this.#readOnlyNodes.add(current);
       }
     }
   }
 
   isReadOnly(node: TreeNode): boolean {
-    return node.epoch === epochAlways && this.#readOnlyNodes.has(node);
+    return node.epoch === builtinEpoch && this.#readOnlyNodes.has(node);
   }
 
   /** Returns the node at a clean path. If there is none, `explainMissing` gives the reason. */
@@ -57,10 +57,10 @@ export class Tree {
    * Explains why `path` does not exist. Either an ancestor is a file (104), or `cause` is the first
    * missing prefix (100).
    */
-  blockage(path: string): { readonly code: 100 | 104; readonly cause: string } {
+  explainMissing(path: string): { readonly code: 100 | 104; readonly cause: string } {
     let current = this.root;
     let key = '/';
-    for (const name of segmentsOf(path)) {
+    for (const name of splitPath(path)) {
       if (current.children === undefined) return { code: 104, cause: key };
       key = childKey(key, name);
       const child = current.children.get(name);
@@ -74,9 +74,9 @@ export class Tree {
   makeDirectories(path: string, index: number): TreeNode | undefined {
     const existing = this.find(path);
     if (existing !== undefined) return existing.children === undefined ? undefined : existing;
-    if (this.blockage(path).code === 104) return undefined;
+    if (this.explainMissing(path).code === 104) return undefined;
     let current = this.root;
-    for (const name of segmentsOf(path)) {
+    for (const name of splitPath(path)) {
       current = current.children?.get(name) ?? this.add(current, name, undefined, index);
     }
     return current;
@@ -84,7 +84,7 @@ export class Tree {
 
   /** Adds a new node. An undefined `value` creates a directory. */
   add(parent: TreeNode, name: string, value: string | undefined, index: number): TreeNode {
-    return this.#attach(parent, ownCopy(name), value, index, this.pictures.epoch);
+    return this.#attach(parent, detachString(name), value, index, this.readViews.epoch);
   }
 
   /** Adds a node from a snapshot. Its name needs no copy, because it is not a substring of a longer string. */
@@ -94,9 +94,9 @@ export class Tree {
       name,
       content.value,
       content.createdIndex,
-      this.pictures.epoch,
+      this.readViews.epoch,
     );
-    this.fill(node, content);
+    this.setMetadata(node, content);
     return node;
   }
 
@@ -104,7 +104,7 @@ export class Tree {
    * Sets the indexes and expiration of a restored node, such as a directory that was created
    * earlier for its children.
    */
-  fill(node: TreeNode, content: NodeContent): void {
+  setMetadata(node: TreeNode, content: NodeContent): void {
     node.createdIndex = content.createdIndex;
     node.modifiedIndex = content.modifiedIndex;
     this.setExpiration(node, content.expiration);
@@ -112,7 +112,7 @@ export class Tree {
 
   /** Replaces a file with a new file or directory of the same name. */
   replace(node: TreeNode, value: string | undefined, index: number): void {
-    this.pictures.keepContent(node);
+    this.readViews.saveContent(node);
     node.value = value;
     if (value === undefined) node.children = new Map<string, TreeNode>();
     node.createdIndex = index;
@@ -122,7 +122,7 @@ export class Tree {
 
   /** Sets a file's value and keeps its `createdIndex`. */
   write(node: TreeNode, value: string, index: number): void {
-    this.pictures.keepContent(node);
+    this.readViews.saveContent(node);
     node.value = value;
     node.modifiedIndex = index;
   }
@@ -130,7 +130,7 @@ export class Tree {
   /** An undefined `expiration` makes the node permanent. */
   setExpiration(node: TreeNode, expiration: number | undefined): void {
     if (expiration === undefined && node.ttl === undefined) return;
-    this.pictures.keepContent(node);
+    this.readViews.saveContent(node);
     if (expiration === undefined) {
       if (node.ttl !== undefined) this.expiring.remove(node.ttl);
       node.ttl = undefined;
@@ -143,9 +143,9 @@ export class Tree {
   }
 
   /** Returns the node that expires first, skipping removed nodes. */
-  soonest(): TreeNode | undefined {
+  nextToExpire(): TreeNode | undefined {
     for (;;) {
-      const entry = this.expiring.top();
+      const entry = this.expiring.peek();
       if (entry === undefined || this.#pendingCleanups.length === 0) return entry?.node;
       if (this.#isAttached(entry.node)) return entry.node;
       this.expiring.remove(entry);
@@ -157,14 +157,14 @@ export class Tree {
    * directory, returns the names that were below it.
    */
   detach(node: TreeNode): RemovedNames | undefined {
-    this.pictures.keepRemoved(node);
+    this.readViews.saveRemoved(node);
     node.parent?.children?.delete(node.name);
     if (node.ttl !== undefined) this.expiring.remove(node.ttl);
     if (node.children === undefined || node.children.size === 0) return undefined;
-    const names = RemovedNames.below(node, (descendant) => {
+    const names = RemovedNames.fromDirectory(node, (descendant) => {
       if (descendant.ttl !== undefined && descendant.ttl.slot >= 0)
         this.expiring.remove(descendant.ttl);
-      this.pictures.keepBelow(descendant);
+      this.readViews.chargeRemovedDescendant(descendant);
     });
     if (!names.step(nodesPerStep)) this.#pendingCleanups.push(names);
     return names;

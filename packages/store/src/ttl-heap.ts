@@ -16,7 +16,7 @@ export class TtlHeap {
   }
 
   /** The entry that expires first. */
-  top(): TtlEntry | undefined {
+  peek(): TtlEntry | undefined {
     return this.#entries[0];
   }
 

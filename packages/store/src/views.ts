@@ -7,7 +7,7 @@ import { childKey, compareNames, isHiddenName } from './path.js';
 type MutableView = { -readonly [Field in keyof NodeView]: NodeView[Field] };
 
 /** Returns a view of a node without its children. */
-export function viewOf(node: NodeContent, key: string): NodeView {
+export function toNodeView(node: NodeContent, key: string): NodeView {
   return {
     key,
     value: node.value,
@@ -20,7 +20,7 @@ export function viewOf(node: NodeContent, key: string): NodeView {
 }
 
 /** Returns the node of a delete or expire event, which has no value and no expiration. */
-export function goneView(
+export function toRemovedNodeView(
   key: string,
   dir: boolean,
   modifiedIndex: number,
@@ -41,18 +41,18 @@ export function goneView(
  * Returns a view of a node with its visible children, or with all visible descendants if
  * `recursive` is set. Avoids recursion, because a key may have thousands of segments.
  */
-export function listingOf(
+export function toNodeViewWithChildren(
   node: TreeNode,
   key: string,
   options: { readonly recursive: boolean; readonly sorted: boolean },
 ): NodeView {
-  const root: MutableView = viewOf(node, key);
+  const root: MutableView = toNodeView(node, key);
   if (node.children === undefined) return root;
   const stack: { readonly node: TreeNode; readonly view: MutableView }[] = [{ node, view: root }];
   for (let frame = stack.pop(); frame !== undefined; frame = stack.pop()) {
     const nodes: NodeView[] = [];
     for (const child of visibleChildren(frame.node, options.sorted)) {
-      const view: MutableView = viewOf(child, childKey(frame.view.key, child.name));
+      const view: MutableView = toNodeView(child, childKey(frame.view.key, child.name));
       nodes.push(view);
       if (options.recursive && child.children !== undefined) stack.push({ node: child, view });
     }

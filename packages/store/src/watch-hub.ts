@@ -9,7 +9,7 @@
 import type { Event } from './event.js';
 import type { HistoryRecord } from './event-history.js';
 import type { TreeNode } from './node.js';
-import { isHiddenName, segmentsOf } from './path.js';
+import { isHiddenName, splitPath } from './path.js';
 
 export type EventListener = (event: Event) => void;
 
@@ -69,7 +69,7 @@ export class WatchHub {
 
   add(watcher: HubWatcher): void {
     let trieNode = this.#root;
-    for (const name of segmentsOf(watcher.path)) {
+    for (const name of splitPath(watcher.path)) {
       let next = trieNode.children.get(name);
       if (next === undefined) {
         next = createTrieNode(name, trieNode);
@@ -107,7 +107,7 @@ export class WatchHub {
   /** Delivers an event to all matching watchers. `detached` is the directory that the event removed, if any. */
   notify(event: Event, detached: TreeNode | undefined): void {
     if (this.#count === 0 || event.refresh) return;
-    const names = segmentsOf(event.node.key);
+    const names = splitPath(event.node.key);
     const lastHiddenDepth = names.findLastIndex(isHiddenName);
     let trieNode: TrieNode | undefined = this.#root;
     for (const [depth, name] of names.entries()) {
@@ -122,16 +122,16 @@ export class WatchHub {
 
   /** Walks the watcher trie and the removed subtree together, along the paths that they share. */
   #notifyBelow(start: TrieNode, detached: TreeNode, event: Event): void {
-    const stack: { readonly place: TrieNode; readonly node: TreeNode }[] = [
-      { place: start, node: detached },
+    const stack: { readonly trieNode: TrieNode; readonly node: TreeNode }[] = [
+      { trieNode: start, node: detached },
     ];
     for (let pair = stack.pop(); pair !== undefined; pair = stack.pop()) {
-      for (const trieNode of pair.place.children.values()) {
+      for (const trieNode of pair.trieNode.children.values()) {
         const node = pair.node.children?.get(trieNode.name);
         if (node === undefined) continue;
         this.#deliver(trieNode.exact, event);
         this.#deliver(trieNode.recursive, event);
-        stack.push({ place: trieNode, node });
+        stack.push({ trieNode, node });
       }
     }
   }
@@ -146,17 +146,17 @@ export class WatchHub {
 
   #findTrieNode(path: string): TrieNode | undefined {
     let trieNode: TrieNode | undefined = this.#root;
-    for (const name of segmentsOf(path)) trieNode = trieNode?.children.get(name);
+    for (const name of splitPath(path)) trieNode = trieNode?.children.get(name);
     return trieNode;
   }
 }
 
 /** Applies the matching rule from the top of this file to a past event. */
-export function sees(
+export function matchesRecord(
   watcher: { readonly path: string; readonly recursive: boolean },
   record: HistoryRecord,
 ): boolean {
-  const { event, vanished: removedNames } = record;
+  const { event, removedNames } = record;
   if (event.refresh) return false;
   const { path } = watcher;
   const { key } = event.node;
@@ -166,7 +166,7 @@ export function sees(
     return watcher.recursive && !keyBelowPath.split('/').some(isHiddenName);
   if (removedNames === undefined) return false;
   const pathBelowKey = relativePath(path, key);
-  return pathBelowKey !== undefined && removedNames.include(pathBelowKey);
+  return pathBelowKey !== undefined && removedNames.includes(pathBelowKey);
 }
 
 /** Returns `path` relative to `ancestor`, or undefined if it is not below `ancestor`. */

@@ -5,11 +5,11 @@ import type { Command } from './commands.js';
 import type { StoreErrorCode } from './errors.js';
 import type { Action, Event, NodeView } from './event.js';
 import type { TreeNode } from './node.js';
-import { keyOf } from './node.js';
-import { childKey, cleanPath, lastName, parentPath } from './path.js';
+import { fullKeyOf } from './node.js';
+import { childKey, cleanPath, baseName, parentPath } from './path.js';
 import type { RemovedNames } from './removed-names.js';
 import type { Tree } from './tree.js';
-import { goneView, viewOf } from './views.js';
+import { toRemovedNodeView, toNodeView } from './views.js';
 
 /** A command that a client sends, which is any command except `expire`. */
 export type WriteCommand = Exclude<Command, { readonly kind: 'expire' }>;
@@ -21,7 +21,7 @@ export type Change = {
   /** The directory that was removed, if watchers below it must be notified. */
   readonly detached: TreeNode | undefined;
   /** The names that were below the removed directory. */
-  readonly vanished: RemovedNames | undefined;
+  readonly removedNames: RemovedNames | undefined;
 };
 export type Rejection = {
   readonly kind: 'refusal';
@@ -52,7 +52,7 @@ export function write(tree: Tree, index: number, command: WriteCommand): WriteOu
 
 /** Removes an expired node. A directory is removed with its whole subtree, in one event. */
 export function expireNode(tree: Tree, index: number, node: TreeNode): Change {
-  return removeNode(tree, index, node, keyOf(node), 'expire');
+  return removeNode(tree, index, node, fullKeyOf(node), 'expire');
 }
 
 /** Replaces a file or creates a node. A refresh keeps the value, and requires the node to exist. */
@@ -60,17 +60,17 @@ function set(tree: Tree, index: number, command: CommandOf<'set'>): WriteOutcome
   const key = cleanPath(command.path);
   const node = tree.find(key);
   if (node === undefined) {
-    const { code, cause } = tree.blockage(key);
+    const { code, cause } = tree.explainMissing(key);
     if (code === 104 || command.refresh) return reject(code, cause);
     return createNode(tree, index, key, 'set', command);
   }
   if (tree.isReadOnly(node)) return reject(107, key);
   if (node.value === undefined) return reject(102, key);
-  const prevNode = viewOf(node, key);
+  const prevNode = toNodeView(node, key);
   const value = command.refresh ? node.value : command.value;
   tree.replace(node, command.dir ? undefined : value, index);
   tree.setExpiration(node, command.expiration);
-  return createChange('set', viewOf(node, key), prevNode, index, command.refresh, false);
+  return createChange('set', toNodeView(node, key), prevNode, index, command.refresh, false);
 }
 
 function create(tree: Tree, index: number, command: CommandOf<'create'>): WriteOutcome {
@@ -92,16 +92,16 @@ function update(tree: Tree, index: number, command: CommandOf<'update'>): WriteO
   const node = tree.find(key);
   if (node === undefined) return rejectMissing(tree, key);
   if (tree.isReadOnly(node)) return reject(107, key);
-  const prevNode = viewOf(node, key);
+  const prevNode = toNodeView(node, key);
   if (node.value === undefined) {
     if (command.value !== '') return reject(102, key);
     tree.setExpiration(node, command.expiration);
-    const nodeView = { ...viewOf(node, key), modifiedIndex: index };
+    const nodeView = { ...toNodeView(node, key), modifiedIndex: index };
     return createChange('update', nodeView, prevNode, index, command.refresh, false);
   }
   tree.write(node, command.refresh ? node.value : command.value, index);
   tree.setExpiration(node, command.expiration);
-  return createChange('update', viewOf(node, key), prevNode, index, command.refresh, false);
+  return createChange('update', toNodeView(node, key), prevNode, index, command.refresh, false);
 }
 
 function compareAndSwap(
@@ -116,10 +116,17 @@ function compareAndSwap(
   if (node.value === undefined) return reject(102, key);
   const mismatch = describeMismatch(node, command);
   if (mismatch !== undefined) return reject(101, mismatch);
-  const prevNode = viewOf(node, key);
+  const prevNode = toNodeView(node, key);
   tree.write(node, command.refresh ? node.value : command.value, index);
   tree.setExpiration(node, command.expiration);
-  return createChange('compareAndSwap', viewOf(node, key), prevNode, index, command.refresh, false);
+  return createChange(
+    'compareAndSwap',
+    toNodeView(node, key),
+    prevNode,
+    index,
+    command.refresh,
+    false,
+  );
 }
 
 function remove(tree: Tree, index: number, command: CommandOf<'delete'>): WriteOutcome {
@@ -160,9 +167,9 @@ function createNode(
 ): WriteOutcome {
   const parent = tree.makeDirectories(parentPath(key), index);
   if (parent === undefined) return rejectMissing(tree, key);
-  const node = tree.add(parent, lastName(key), command.dir ? undefined : command.value, index);
+  const node = tree.add(parent, baseName(key), command.dir ? undefined : command.value, index);
   tree.setExpiration(node, command.expiration);
-  return createChange(action, viewOf(node, key), undefined, index, false, true);
+  return createChange(action, toNodeView(node, key), undefined, index, false, true);
 }
 
 function removeNode(
@@ -172,14 +179,14 @@ function removeNode(
   key: string,
   action: 'delete' | 'compareAndDelete' | 'expire',
 ): Change {
-  const prevNode = viewOf(node, key);
+  const prevNode = toNodeView(node, key);
   const removedNames = tree.detach(node);
-  const nodeView = goneView(key, prevNode.dir, index, prevNode.createdIndex);
+  const nodeView = toRemovedNodeView(key, prevNode.dir, index, prevNode.createdIndex);
   return {
     kind: 'change',
     event: createEvent(action, nodeView, prevNode, index, false, false),
     detached: prevNode.dir ? node : undefined,
-    vanished: removedNames,
+    removedNames,
   };
 }
 
@@ -199,7 +206,7 @@ function describeMismatch(
 }
 
 function rejectMissing(tree: Tree, key: string): Rejection {
-  const { code, cause } = tree.blockage(key);
+  const { code, cause } = tree.explainMissing(key);
   return reject(code, cause);
 }
 
@@ -219,7 +226,7 @@ function createChange(
     kind: 'change',
     event: createEvent(action, node, prevNode, index, refresh, created),
     detached: undefined,
-    vanished: undefined,
+    removedNames: undefined,
   };
 }
 

@@ -20,11 +20,14 @@ export function remove(path: string): WriteCommand {
 }
 
 /** Takes a complete snapshot of the store. */
-export function snapshotOf(store: Store, maxBytes = 100): Uint8Array[] {
-  return rest(store.beginSnapshot(), maxBytes);
+export function takeSnapshot(store: Store, maxBytes = 100): Uint8Array[] {
+  return drainSnapshot(store.beginSnapshot(), maxBytes);
 }
 
-export function rest(snapshot: ReturnType<Store['beginSnapshot']>, maxBytes = 100): Uint8Array[] {
+export function drainSnapshot(
+  snapshot: ReturnType<Store['beginSnapshot']>,
+  maxBytes = 100,
+): Uint8Array[] {
   const chunks: Uint8Array[] = [];
   for (let chunk = snapshot.next(maxBytes); chunk; chunk = snapshot.next(maxBytes)) {
     chunks.push(chunk);

@@ -3,7 +3,7 @@
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { runStory } from './conformance/script.js';
+import { runScript } from './conformance/script.js';
 
 const dir = join(import.meta.dirname, 'conformance');
 const scriptFiles = readdirSync(dir).filter((name) => name.endsWith('.txt'));
@@ -13,7 +13,7 @@ describe('conformance scripts', () => {
     const path = join(dir, name);
     const expected = readFileSync(path, 'utf8');
 
-    const actual = runStory(expected, name.startsWith('history-') ? { historyMax: 5 } : {});
+    const actual = runScript(expected, name.startsWith('history-') ? { historyMax: 5 } : {});
 
     if (process.env['UPDATE_GOLDENS'] === '1') writeFileSync(path, actual);
     else expect(actual).toBe(expected);

@@ -18,7 +18,7 @@ function createEvent(storeIndex: number): Event {
 function createFilledHistory(capacity: number, from: number, to: number): EventHistory {
   const history = new EventHistory(capacity);
   for (let index = from; index <= to; index += 1) {
-    history.add({ event: createEvent(index), vanished: undefined });
+    history.add({ event: createEvent(index), removedNames: undefined });
   }
   return history;
 }

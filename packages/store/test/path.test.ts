@@ -5,10 +5,10 @@ import {
   cleanPath,
   compareNames,
   isHiddenName,
-  lastName,
-  ownCopy,
+  baseName,
+  detachString,
   parentPath,
-  segmentsOf,
+  splitPath,
 } from '../src/path.js';
 
 describe('cleanPath', () => {
@@ -39,7 +39,7 @@ describe('cleanPath', () => {
         const cleaned = cleanPath(segments.join('/'));
         expect(cleanPath(cleaned)).toBe(cleaned);
         expect(cleaned).toMatch(/^\//);
-        expect(segmentsOf(cleaned).every((part) => !['', '.', '..'].includes(part))).toBe(true);
+        expect(splitPath(cleaned).every((part) => !['', '.', '..'].includes(part))).toBe(true);
       }),
     );
   });
@@ -48,11 +48,11 @@ describe('cleanPath', () => {
 describe('path helpers', () => {
   it('splits a path into a parent and a name that rejoin to the same path', () => {
     for (const path of ['/a', '/a/b', '/1/ü/c d']) {
-      expect(childKey(parentPath(path), lastName(path))).toBe(path);
+      expect(childKey(parentPath(path), baseName(path))).toBe(path);
     }
     expect(parentPath('/')).toBe('/');
-    expect(lastName('/')).toBe('');
-    expect(segmentsOf('/')).toEqual([]);
+    expect(baseName('/')).toBe('');
+    expect(splitPath('/')).toEqual([]);
   });
 
   it('treats a name as hidden if it starts with an underscore', () => {
@@ -84,7 +84,7 @@ describe('detachString', () => {
   it('returns an equal string at any length', () => {
     for (const length of [0, 1, 12, 13, 100, 1024, 1025, 5000]) {
       const text = 'aé😀'.repeat(length).slice(0, length);
-      expect(ownCopy(text)).toBe(text);
+      expect(detachString(text)).toBe(text);
     }
   });
 });

@@ -2,7 +2,7 @@ import { Store, StoreSnapshotError } from '@corral/store';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { crc32 } from '../src/crc32.js';
-import { remove, rest, set, setDirectory, snapshotOf, update } from './commands.js';
+import { remove, drainSnapshot, set, setDirectory, takeSnapshot, update } from './commands.js';
 
 const namespaces = ['/0', '/1'];
 
@@ -32,7 +32,7 @@ function restoreStore(bytes: Iterable<Uint8Array>): Store {
 describe('snapshots', () => {
   it('preserves the tree, index, expirations, history and counters', () => {
     const store = createSampleStore();
-    const copy = restoreStore(snapshotOf(store));
+    const copy = restoreStore(takeSnapshot(store));
 
     expect(copy.hash()).toBe(store.hash());
     expect([copy.index, copy.expiringNodes]).toEqual([store.index, 2]);
@@ -50,14 +50,14 @@ describe('snapshots', () => {
   });
 
   it('round-trips an empty store', () => {
-    expect(restoreStore(snapshotOf(new Store({ namespaces }))).hash()).toBe(
+    expect(restoreStore(takeSnapshot(new Store({ namespaces }))).hash()).toBe(
       new Store({ namespaces }).hash(),
     );
   });
 
   it('restores from chunks split at any position', () => {
     const store = createSampleStore();
-    const bytes = concatChunks(snapshotOf(store));
+    const bytes = concatChunks(takeSnapshot(store));
     fc.assert(
       fc.property(fc.array(fc.nat(bytes.length), { maxLength: 20 }), (splitPoints) => {
         const offsets = [0, ...splitPoints.sort((a, b) => a - b), bytes.length];
@@ -70,7 +70,7 @@ describe('snapshots', () => {
 
   it.each([0, 1, 100, 1e9])('writes nonempty chunks of about %d bytes', (maxBytes) => {
     const store = createSampleStore();
-    const chunks = snapshotOf(store, maxBytes);
+    const chunks = takeSnapshot(store, maxBytes);
 
     expect(chunks.every((chunk) => chunk.length > 0 && chunk.length < maxBytes + 3000)).toBe(true);
     expect(restoreStore(chunks).hash()).toBe(store.hash());
@@ -81,7 +81,7 @@ describe('snapshots', () => {
     store.apply(set('/n/first'));
     const snapshot = store.beginSnapshot();
     for (let i = 0; i < 2_000; i += 1) store.apply(set(`/n/${i}`, 'new'));
-    const chunks = rest(snapshot, 1024);
+    const chunks = drainSnapshot(snapshot, 1024);
 
     expect(chunks.length).toBeGreaterThan(10);
     expect(restoreStore(chunks).index).toBe(1);
@@ -109,7 +109,7 @@ describe('snapshots', () => {
 
     expect(round).toBeGreaterThan(100);
     expect(restoreStore(chunks).hash()).toBe(hash);
-    expect(restoreStore(snapshotOf(store, 5_000)).hash()).toBe(store.hash());
+    expect(restoreStore(takeSnapshot(store, 5_000)).hash()).toBe(store.hash());
   });
 
   it('can start while the cleanup of a large removal is pending', () => {
@@ -119,7 +119,7 @@ describe('snapshots', () => {
     store.apply(set('/1/left', 'v', 2e9));
     store.apply(remove('/1/d'));
     const before = store.expiringNodes;
-    const chunks = snapshotOf(store);
+    const chunks = takeSnapshot(store);
     const received: string[] = [];
 
     const copy = restoreStore(chunks);
@@ -141,11 +141,11 @@ describe('snapshots', () => {
     const other = new Store({ namespaces });
     other.apply(set('/1/other'));
 
-    store.restore(snapshotOf(other));
+    store.restore(takeSnapshot(other));
     store.apply(set('/1/other', 'changed'));
-    const second = snapshotOf(store);
+    const second = takeSnapshot(store);
 
-    expect(restoreStore([...chunks, ...rest(snapshot)]).hash()).toBe(hash);
+    expect(restoreStore([...chunks, ...drainSnapshot(snapshot)]).hash()).toBe(hash);
     expect(restoreStore(second).hash()).toBe(store.hash());
   });
 
@@ -163,13 +163,13 @@ describe('snapshots', () => {
     const hash = store.hash();
     first.cancel();
     store.apply(set('/1/a/b/c', 'later'));
-    expect(restoreStore(rest(second)).hash()).toBe(hash);
-    expect(snapshotOf(store).length).toBeGreaterThan(0);
+    expect(restoreStore(drainSnapshot(second)).hash()).toBe(hash);
+    expect(takeSnapshot(store).length).toBeGreaterThan(0);
   });
 });
 
 describe('a damaged snapshot', () => {
-  const validBytes = concatChunks(snapshotOf(createSampleStore()));
+  const validBytes = concatChunks(takeSnapshot(createSampleStore()));
 
   function expectRejected(chunks: Iterable<Uint8Array>, reason?: string): void {
     const store = new Store({ namespaces });
@@ -202,10 +202,10 @@ describe('a damaged snapshot', () => {
     ['trailing data', [validBytes, Uint8Array.of(0)], 'data after its end'],
     [
       'a missing last frame',
-      snapshotOf(createSampleStore()).slice(0, -1),
+      takeSnapshot(createSampleStore()).slice(0, -1),
       'final record is missing',
     ],
-    ['a missing frame of history', snapshotOf(createSampleStore(), 1).toSpliced(2, 1), 'gap'],
+    ['a missing frame of history', takeSnapshot(createSampleStore(), 1).toSpliced(2, 1), 'gap'],
   ])('is rejected for %s', (_label, chunks, reason) => {
     expectRejected(chunks, reason);
   });

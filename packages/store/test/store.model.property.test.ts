@@ -6,9 +6,9 @@ import { Store } from '@corral/store';
 import type { Event, Listing, NodeView, WriteCommand } from '@corral/store';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { snapshotOf } from './commands.js';
+import { takeSnapshot } from './commands.js';
 import { NaiveStore } from './model/naive-store.js';
-import type { NaiveAnswer, NaiveWatcher } from './model/naive-store.js';
+import type { NaiveResult, NaiveWatcher } from './model/naive-store.js';
 
 type Step =
   | { readonly kind: 'write'; readonly command: WriteCommand }
@@ -21,7 +21,7 @@ type Step =
       readonly stream: boolean;
       readonly since: number;
     }
-  | { readonly kind: 'closeWatcher'; readonly which: number }
+  | { readonly kind: 'closeWatcher'; readonly watcherIndex: number }
   | { readonly kind: 'beginSnapshot' }
   | { readonly kind: 'pullSnapshot'; readonly maxBytes: number }
   | { readonly kind: 'beginListing'; readonly path: string; readonly recursive: boolean }
@@ -72,7 +72,7 @@ const stepArbitrary: fc.Arbitrary<Step> = fc.oneof(
     stream: fc.boolean(),
     since: fc.integer({ min: 0, max: 30 }),
   }),
-  weightedKind(1, 'closeWatcher', { which: fc.integer({ min: 0, max: 5 }) }),
+  weightedKind(1, 'closeWatcher', { watcherIndex: fc.integer({ min: 0, max: 5 }) }),
   weightedKind(1, 'beginSnapshot', {}),
   weightedKind(4, 'pullSnapshot', { maxBytes: fc.integer({ min: 1, max: 200 }) }),
   weightedKind(2, 'beginListing', { path, recursive: fc.boolean() }),
@@ -90,7 +90,7 @@ describe('Store against the naive model', () => {
         fc.array(stepArbitrary, { minLength: 1, maxLength: 60, size: 'max' }),
         (steps) => {
           const stores = new StoreAndModel();
-          for (const step of steps) stores.take(step);
+          for (const step of steps) stores.applyStep(step);
           stores.finish();
         },
       ),
@@ -99,19 +99,19 @@ describe('Store against the naive model', () => {
   });
 });
 
-type RealWatcher = { readonly heard: Event[]; close(): void };
+type RealWatcher = { readonly received: Event[]; close(): void };
 
 class StoreAndModel {
   #real = new Store({ namespaces: ['/0', '/1'], historyMax: 12 });
   #model = new NaiveStore(12);
   #watchers: { readonly real: RealWatcher; readonly model: NaiveWatcher }[] = [];
   #snapshot:
-    | { readonly pull: ReturnType<Store['beginSnapshot']>; readonly of: NaiveStore }
+    | { readonly writer: ReturnType<Store['beginSnapshot']>; readonly expected: NaiveStore }
     | undefined;
   #chunks: Uint8Array[] = [];
-  #listings: { readonly reading: ListingCollector; readonly expected: NaiveAnswer }[] = [];
+  #listings: { readonly collector: ListingCollector; readonly expected: NaiveResult }[] = [];
 
-  take(step: Step): void {
+  applyStep(step: Step): void {
     switch (step.kind) {
       case 'write':
         assert.deepEqual(this.#real.apply(step.command), this.#model.apply(step.command));
@@ -129,14 +129,14 @@ class StoreAndModel {
         this.#watch(step);
         break;
       case 'closeWatcher': {
-        const watcher = this.#watchers[step.which];
+        const watcher = this.#watchers[step.watcherIndex];
         watcher?.real.close();
         if (watcher !== undefined) watcher.model.open = false;
         break;
       }
       case 'beginSnapshot':
         if (this.#snapshot !== undefined) break;
-        this.#snapshot = { pull: this.#real.beginSnapshot(), of: this.#model.copy() };
+        this.#snapshot = { writer: this.#real.beginSnapshot(), expected: this.#model.copy() };
         this.#chunks = [];
         break;
       case 'pullSnapshot':
@@ -175,7 +175,7 @@ class StoreAndModel {
       assert.deepEqual(real, { ok: false, error });
     } else if (real.ok) {
       const close = (): void => real.watcher.close();
-      this.#watchers.push({ real: { heard: received, close }, model });
+      this.#watchers.push({ real: { received, close }, model });
     } else {
       expect(real).toMatchObject({ ok: true });
     }
@@ -184,7 +184,7 @@ class StoreAndModel {
   #pullSnapshot(maxBytes: number): void {
     const snapshot = this.#snapshot;
     if (snapshot === undefined) return;
-    const chunk = snapshot.pull.next(maxBytes);
+    const chunk = snapshot.writer.next(maxBytes);
     if (chunk !== undefined) {
       this.#chunks.push(chunk);
       return;
@@ -192,7 +192,7 @@ class StoreAndModel {
     this.#snapshot = undefined;
     const restored = new Store({ namespaces: ['/0', '/1'], historyMax: 12 });
     restored.restore(this.#chunks);
-    expectSameState(restored, snapshot.of);
+    expectSameState(restored, snapshot.expected);
   }
 
   #beginListing(listedPath: string, recursive: boolean): void {
@@ -210,13 +210,13 @@ class StoreAndModel {
     // A caller may read part of a listing before it decides to hold it.
     collector.read(listedPath.length % 3);
     result.listing.hold(() => assert.fail('a listing this small must not be evicted'));
-    this.#listings.push({ reading: collector, expected });
+    this.#listings.push({ collector, expected });
   }
 
   #readListings(parts: number): void {
-    this.#listings = this.#listings.filter(({ reading: collector, expected }) => {
+    this.#listings = this.#listings.filter(({ collector, expected }) => {
       if (!collector.read(parts)) return true;
-      assert.deepEqual(collector.top, expected.ok ? expected.event.node : undefined);
+      assert.deepEqual(collector.root, expected.ok ? expected.event.node : undefined);
       return false;
     });
   }
@@ -225,7 +225,7 @@ class StoreAndModel {
   #restart(): void {
     if (this.#snapshot !== undefined) return;
     const restarted = new Store({ namespaces: ['/0', '/1'], historyMax: 12 });
-    restarted.restore(snapshotOf(this.#real));
+    restarted.restore(takeSnapshot(this.#real));
     assert.equal(restarted.hash(), this.#real.hash());
     this.#compareWatchers();
     this.#watchers = [];
@@ -234,7 +234,7 @@ class StoreAndModel {
   }
 
   #compareWatchers(): void {
-    for (const { real, model } of this.#watchers) assert.deepEqual(real.heard, model.heard);
+    for (const { real, model } of this.#watchers) assert.deepEqual(real.received, model.received);
     const openCount = this.#watchers.filter(({ model }) => model.open).length;
     assert.equal(this.#real.stats().watchers, openCount);
   }
@@ -244,7 +244,7 @@ type ListedNode = Omit<NodeView, 'nodes'> & { nodes: ListedNode[] | undefined };
 
 /** Assembles the parts of a listing into a tree. */
 class ListingCollector {
-  top: ListedNode | undefined;
+  root: ListedNode | undefined;
   readonly #listing: Listing;
   readonly #stack: ListedNode[] = [];
 
@@ -263,7 +263,7 @@ class ListingCollector {
         continue;
       }
       const node: ListedNode = { ...part.node, nodes: part.at === 'begin' ? [] : undefined };
-      this.top ??= node;
+      this.root ??= node;
       this.#stack.at(-1)?.nodes?.push(node);
       if (part.at === 'begin') this.#stack.push(node);
     }
@@ -287,7 +287,7 @@ function expectSameState(real: Store, model: NaiveStore): void {
   const options = { path: '/', recursive: true, stream: true, sinceIndex: since };
   const watchResult = real.watch(options, (event) => received.push(event));
   const expected = model.copy().watch('/', { recursive: true, stream: true, since });
-  assert.deepEqual(received, typeof expected === 'string' ? expected : expected.heard);
+  assert.deepEqual(received, typeof expected === 'string' ? expected : expected.received);
   if (watchResult.ok) watchResult.watcher.close();
 }
 

@@ -1,6 +1,6 @@
 import { Store, cleanPath, storeErrorMessages } from '@corral/store';
 import { describe, expect, it } from 'vitest';
-import { remove, set, setDirectory, snapshotOf, update } from './commands.js';
+import { remove, set, setDirectory, takeSnapshot, update } from './commands.js';
 
 const flatOptions = { recursive: false, sorted: true };
 const recursiveOptions = { recursive: true, sorted: true };
@@ -56,7 +56,7 @@ describe('Store.stats', () => {
     store.get('/a', flatOptions);
     store.watch({ path: '/', recursive: true, stream: true, sinceIndex: 0 }, () => undefined);
     const copy = new Store();
-    copy.restore(snapshotOf(store));
+    copy.restore(takeSnapshot(store));
 
     expect(copy.stats()).toEqual({ ...store.stats(), watchers: 0 });
   });
@@ -125,7 +125,7 @@ describe('Store', () => {
     store.apply(set(deepPath, 'bottom', 5));
     store.watch({ path: deepPath, recursive: true, stream: true, sinceIndex: 0 }, () => undefined);
     const copy = new Store({ namespaces: ['/1'] });
-    copy.restore(snapshotOf(store, 10_000));
+    copy.restore(takeSnapshot(store, 10_000));
 
     expect(copy.hash()).toBe(store.hash());
     expect(store.get('/1', recursiveOptions).ok).toBe(true);

@@ -22,16 +22,16 @@ describe('RemovedNames', () => {
           (candidate) => candidate === query || candidate.startsWith(`${query}/`),
         );
         const names = removeDirectoryWith(paths);
-        expect(names?.include(query) ?? false).toBe(existed);
-        expect(RemovedNames.from(names?.packed() ?? '').include(query)).toBe(existed);
+        expect(names?.includes(query) ?? false).toBe(existed);
+        expect(RemovedNames.fromPacked(names?.pack() ?? '').includes(query)).toBe(existed);
       }),
       { numRuns: 1_000 },
     );
   });
 
   it('does not match the same name in a sibling directory', () => {
-    expect(removeDirectoryWith(['a/d', 'y/c'])?.include('a/c')).toBe(false);
-    expect(removeDirectoryWith(['a/d', 'y/c'])?.include('y/c')).toBe(true);
+    expect(removeDirectoryWith(['a/d', 'y/c'])?.includes('a/c')).toBe(false);
+    expect(removeDirectoryWith(['a/d', 'y/c'])?.includes('y/c')).toBe(true);
   });
 
   it('is not created for an empty directory', () => {
@@ -47,7 +47,7 @@ describe('Tree', () => {
     tree.add(tree.root, 'f', 'value', 1);
 
     expect(tree.makeDirectories('/f/x/y', 2)).toBeUndefined();
-    expect(tree.blockage('/f/x/y')).toEqual({ code: 104, cause: '/f' });
+    expect(tree.explainMissing('/f/x/y')).toEqual({ code: 104, cause: '/f' });
     expect(tree.root.children?.size).toBe(2);
   });
 

@@ -10,7 +10,7 @@ function createNode(createdIndex: number): TreeNode {
 
 function drain(heap: TtlHeap): string[] {
   const order: string[] = [];
-  for (let top = heap.top(); top !== undefined; top = heap.top()) {
+  for (let top = heap.peek(); top !== undefined; top = heap.peek()) {
     order.push(`${top.expiration}/${top.node.createdIndex}`);
     heap.remove(top);
   }
@@ -21,14 +21,14 @@ describe('TtlHeap', () => {
   it('orders nodes by expiration, then createdIndex, after any sequence of changes', () => {
     const change = fc.record({
       kind: fc.constantFrom('add', 'move', 'remove'),
-      which: fc.nat(30),
+      entryIndex: fc.nat(30),
       expiration: fc.nat(5),
     });
     fc.assert(
       fc.property(fc.array(change, { maxLength: 80, size: 'max' }), (changes) => {
         const heap = new TtlHeap();
         const entries: TtlEntry[] = [];
-        for (const [i, { kind, which: entryIndex, expiration }] of changes.entries()) {
+        for (const [i, { kind, entryIndex, expiration }] of changes.entries()) {
           const entry = entries[entryIndex % Math.max(1, entries.length)];
           if (kind === 'add' || entry === undefined) {
             entries.push(heap.add(createNode(i), expiration));
@@ -57,7 +57,7 @@ describe('TtlHeap', () => {
     heap.add(file, 100);
     heap.add(directory, 100);
 
-    expect(heap.top()?.node).toBe(directory);
+    expect(heap.peek()?.node).toBe(directory);
   });
 
   it('keeps the expiration of a removed entry readable', () => {

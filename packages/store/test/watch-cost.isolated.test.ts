@@ -5,7 +5,7 @@ import { expect, it, vi } from 'vitest';
 import type * as Hub from '../src/watch-hub.js';
 import { remove, set } from './commands.js';
 
-const counter = vi.hoisted(() => ({ looks: 0 }));
+const counter = vi.hoisted(() => ({ reads: 0 }));
 
 vi.mock('../src/watch-hub.js', async (original) => {
   const hub = await original<typeof Hub>();
@@ -13,7 +13,7 @@ vi.mock('../src/watch-hub.js', async (original) => {
     construct: (target, args: ConstructorParameters<typeof hub.HubWatcher>) =>
       new Proxy(new target(...args), {
         get(watcher, name) {
-          counter.looks += 1;
+          counter.reads += 1;
           return Reflect.get(watcher, name) as unknown;
         },
       }),
@@ -31,14 +31,14 @@ it('does not touch unrelated watchers on a write, however many there are', () =>
   for (let i = 0; i < 5_000; i += 1) watch('/w', false);
   watch('/w/x', true);
 
-  counter.looks = 0;
+  counter.reads = 0;
   store.apply(set('/w/other/y'));
-  expect([counter.looks, eventCount]).toEqual([0, 0]);
+  expect([counter.reads, eventCount]).toEqual([0, 0]);
 
   store.apply(set('/w/x/y'));
   expect(eventCount).toBe(1);
-  expect(counter.looks).toBeGreaterThan(0);
-  expect(counter.looks).toBeLessThan(10);
+  expect(counter.reads).toBeGreaterThan(0);
+  expect(counter.reads).toBeLessThan(10);
 
   store.apply(remove('/w'));
   expect(eventCount).toBe(5_002);

@@ -1,7 +1,7 @@
 import { Store } from '@corral/store';
 import type { Event } from '@corral/store';
 import { describe, expect, it } from 'vitest';
-import { set, snapshotOf } from './commands.js';
+import { set, takeSnapshot } from './commands.js';
 
 function startWatch(
   store: Store,
@@ -16,7 +16,7 @@ function startWatch(
     () => (state.lost += 1),
   );
   if (!result.ok) throw new Error(`watch rejected: ${result.error.cause}`);
-  return { heard: received, state, close: () => result.watcher.close(), watcher: result.watcher };
+  return { received, state, close: () => result.watcher.close(), watcher: result.watcher };
 }
 
 function indexes(received: readonly Event[]): number[] {
@@ -70,13 +70,13 @@ describe('watchers during a restore', () => {
     const unrelated = startWatch(follower, '/other');
     for (const value of ['2', '3', '4']) leader.apply(set('/k', value));
 
-    follower.restore(snapshotOf(leader));
+    follower.restore(takeSnapshot(leader));
     follower.apply(set('/k', '5'));
 
-    expect(indexes(streaming.heard)).toEqual([1, 2, 3, 4, 5]);
-    expect(indexes(fromFuture.heard)).toEqual([4, 5]);
-    expect(indexes(oneShot.heard)).toEqual([2]);
-    expect(unrelated.heard).toEqual([]);
+    expect(indexes(streaming.received)).toEqual([1, 2, 3, 4, 5]);
+    expect(indexes(fromFuture.received)).toEqual([4, 5]);
+    expect(indexes(oneShot.received)).toEqual([2]);
+    expect(unrelated.received).toEqual([]);
     expect(follower.stats().watchers).toBe(3);
   });
 
@@ -89,10 +89,10 @@ describe('watchers during a restore', () => {
     follower.watch(options, (event) => withoutOnLost.push(event.storeIndex));
     for (const value of ['2', '3', '4', '5', '6']) leader.apply(set('/k', value));
 
-    follower.restore(snapshotOf(leader));
+    follower.restore(takeSnapshot(leader));
 
-    expect([overtaken.state.lost, overtaken.heard]).toEqual([1, []]);
-    expect([fromFuture.state.lost, fromFuture.heard]).toEqual([0, []]);
+    expect([overtaken.state.lost, overtaken.received]).toEqual([1, []]);
+    expect([fromFuture.state.lost, fromFuture.received]).toEqual([0, []]);
     expect(withoutOnLost).toEqual([4, 5, 6]);
     expect(follower.stats().watchers).toBe(2);
   });
@@ -100,9 +100,9 @@ describe('watchers during a restore', () => {
   it('does not redeliver indexes after a restore to an older index', () => {
     const { leader, follower } = createStores(10);
     follower.apply(set('/k', 'only here'));
-    const { heard: received } = startWatch(follower, '/k');
+    const { received } = startWatch(follower, '/k');
 
-    follower.restore(snapshotOf(leader));
+    follower.restore(takeSnapshot(leader));
     for (const value of ['2', '3']) follower.apply(set('/k', value));
 
     expect(indexes(received)).toEqual([3]);

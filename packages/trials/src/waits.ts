@@ -1,6 +1,6 @@
 // Waiting for a cluster: each of these resolves on proof only, and says how things stand when it does
 // not come in time.
-import { ClusterError, PollTimeoutError, milliseconds, poll, systemClock } from '@corral/kit';
+import { ClusterError, PollTimeoutError, toMilliseconds, poll, systemClock } from '@corral/kit';
 import type { Duration } from '@corral/kit';
 import { compareStores } from './converged.js';
 import { blockingKinds } from './faults.js';
@@ -84,7 +84,7 @@ export class Waits<View extends ClusterView> {
     look: (status: View) => T | undefined | Promise<T | undefined>,
     { within = 15_000, signal }: WaitOptions = {},
   ): Promise<T> {
-    const timeoutMs = milliseconds(within);
+    const timeoutMs = toMilliseconds(within);
     let last: View | undefined;
     try {
       return await poll(

@@ -10,7 +10,7 @@ import { checkWatch } from '@corral/checker';
 import type { Action } from '@corral/checker';
 import { Etcd3Client } from '@corral/etcd-client/v3';
 import { poll, seededPrng, systemClock } from '@corral/kit';
-import { freePorts, tellNotTested } from '@corral/kit/testing';
+import { freePorts, reportNotTested } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { judge, reasonOf } from '../src/check/verdict.js';
 import { workloadNames, workloads } from '../src/check/workloads.js';
@@ -142,7 +142,7 @@ it.each([
 
 const program = '/usr/bin/etcd';
 if (!existsSync(program))
-  tellNotTested(`no ${program} here: the v3 API is asked of a stand-in alone`);
+  reportNotTested(`no ${program} here: the v3 API is asked of a stand-in alone`);
 
 /** One member, which ends with the test. */
 async function startEtcd(): Promise<string> {

@@ -2,8 +2,8 @@
 export { Supervisor } from './supervisor/supervisor.js';
 export type { SupervisorOptions } from './supervisor/supervisor.js';
 export type { BootOptions, UnitCommand } from './supervisor/boot.js';
-export { rehearseBoot } from './supervisor/rehearse.js';
-export type { RehearsedUnit } from './supervisor/rehearse.js';
+export { dryRunBoot } from './supervisor/rehearse.js';
+export type { DryRunUnit } from './supervisor/rehearse.js';
 export type {
   ActiveState,
   JobResult,
@@ -12,26 +12,26 @@ export type {
   UnitSetup,
   UnitStatus,
 } from './manager/unit-manager.js';
-export { systemctlUnits } from './manager/systemctl.js';
+export { systemctlUnitManager } from './manager/systemctl.js';
 export {
   controlSocket,
   controlVariable,
   // Former names of the two exports above.
   controlSocket as doorInside,
   controlVariable as doorVariable,
-  unitsOfThisNode,
+  localUnitManager,
 } from './control/open-control.js';
-export { filesBelow } from './files/files-below.js';
-export { logsIn } from './control/logs-in.js';
+export { openUnitFiles } from './files/files-below.js';
+export { openUnitLogs } from './control/logs-in.js';
 export { serveControl, serveControl as serveDoor } from './control/serve-control.js';
 export type { CallServer as ServedDoor } from '@corral/kit';
 export { lastLine, runProgram } from './processes/run-program.js';
-export type { Finished, Run } from './processes/run-program.js';
+export type { ProgramResult, ProgramRunner } from './processes/run-program.js';
 export type { UnitState } from './services/service-state.js';
 export type { InsideMapping, ProcessMapping } from './services/command-builder.js';
 export type { ExecLine } from './options/command-line.js';
 export type { Account } from './processes/accounts.js';
-export { findBeside } from './processes/process-table.js';
+export { findInSameNamespace } from './processes/process-table.js';
 export type { ListedProcess, ProgramIds } from './processes/process-table.js';
 export type { NotifySocket } from './processes/notify-socket.js';
 export { exitExec, machineProcesses, startProcess } from './processes/processes.js';
@@ -46,11 +46,11 @@ export type { Assignment, UnitErrorCode } from './files/unit-file.js';
 export { loadUnit, writeUnit } from './files/load.js';
 export { enableUnit } from './files/enable.js';
 export type { EnableResult } from './files/enable.js';
-export { isFileName, isThere, resolveBelow } from './files/rooted.js';
+export { isFileName, pathExists, resolveInRoot } from './files/rooted.js';
 export type { LoadedUnit } from './files/load.js';
-export { isOfSupervisor } from './services/unit-journal.js';
+export { isSupervisorLine } from './services/unit-journal.js';
 export { checkUnitText } from './options/check-text.js';
-export type { UnitFlaw } from './options/check-text.js';
+export type { UnitProblem } from './options/check-text.js';
 export { readService } from './options/service.js';
 export type { Service } from './options/service.js';
 export {
@@ -60,3 +60,51 @@ export {
   parseExecLine,
   splitWords,
 } from './options/command-line.js';
+
+// Deprecated aliases for names that earlier releases exported.
+export {
+  /** @deprecated Use `dryRunBoot`. */
+  dryRunBoot as rehearseBoot,
+  /** @deprecated Use `DryRunUnit`. */
+  type DryRunUnit as RehearsedUnit,
+} from './supervisor/rehearse.js';
+export {
+  /** @deprecated Use `systemctlUnitManager`. */
+  systemctlUnitManager as systemctlUnits,
+} from './manager/systemctl.js';
+export {
+  /** @deprecated Use `localUnitManager`. */
+  localUnitManager as unitsOfThisNode,
+} from './control/open-control.js';
+export {
+  /** @deprecated Use `openUnitFiles`. */
+  openUnitFiles as filesBelow,
+} from './files/files-below.js';
+export {
+  /** @deprecated Use `openUnitLogs`. */
+  openUnitLogs as logsIn,
+} from './control/logs-in.js';
+export type {
+  /** @deprecated Use `ProgramResult`. */
+  ProgramResult as Finished,
+  /** @deprecated Use `ProgramRunner`. */
+  ProgramRunner as Run,
+} from './processes/run-program.js';
+export {
+  /** @deprecated Use `findInSameNamespace`. */
+  findInSameNamespace as findBeside,
+} from './processes/process-table.js';
+export {
+  /** @deprecated Use `pathExists`. */
+  pathExists as isThere,
+  /** @deprecated Use `resolveInRoot`. */
+  resolveInRoot as resolveBelow,
+} from './files/rooted.js';
+export {
+  /** @deprecated Use `isSupervisorLine`. */
+  isSupervisorLine as isOfSupervisor,
+} from './services/unit-journal.js';
+export type {
+  /** @deprecated Use `UnitProblem`. */
+  UnitProblem as UnitFlaw,
+} from './options/check-text.js';

@@ -11,7 +11,7 @@ import type {
 
 type FakeProcess = {
   readonly request: ProcessRequest;
-  end: (exit: ProcessExit) => void;
+  exit: (exit: ProcessExit) => void;
   alive: boolean;
 };
 
@@ -26,7 +26,7 @@ export class FakeProcesses implements Processes {
   #nextPid = 1000;
 
   /** Makes the program at `path` exit as soon as it starts. */
-  ends(path: string, exit: Partial<ProcessExit>): void {
+  exitOnStart(path: string, exit: Partial<ProcessExit>): void {
     this.#scriptedExits.set(path, {
       code: exit.signal === undefined ? 0 : null,
       signal: null,
@@ -35,14 +35,14 @@ export class FakeProcesses implements Processes {
   }
 
   /** Makes the program at `path` ignore SIGTERM. */
-  ignoresTerm(path: string): void {
+  ignoreSigterm(path: string): void {
     this.#ignoringSigterm.add(path);
   }
 
   /** Makes the program at `path` start `children`, each in its own group, and then exit. */
-  forks(path: string, ...children: readonly string[]): void {
+  forkOnStart(path: string, ...children: readonly string[]): void {
     this.#children.set(path, children);
-    this.ends(path, {});
+    this.exitOnStart(path, {});
   }
 
   start(request: ProcessRequest): StartedProcess {
@@ -55,7 +55,7 @@ export class FakeProcesses implements Processes {
     const fake: FakeProcess = {
       request,
       alive: true,
-      end(exit) {
+      exit(exit) {
         fake.alive = false;
         resolveExit(exit);
       },
@@ -65,12 +65,12 @@ export class FakeProcesses implements Processes {
       this.start({ ...request, file, words: [] });
     }
     const scriptedExit = this.#scriptedExits.get(request.file);
-    if (scriptedExit !== undefined) fake.end(scriptedExit);
+    if (scriptedExit !== undefined) fake.exit(scriptedExit);
     return { pid, exited };
   }
 
   /** Makes the running process of `path` start a child in its own group. */
-  startBeside(path: string, file: string): void {
+  spawnChild(path: string, file: string): void {
     this.start({ ...this.#findRunning(path).request, file, words: [] });
   }
 
@@ -80,7 +80,7 @@ export class FakeProcesses implements Processes {
     this.events.push(`${signal} ${fake.request.file}`);
     if (signal === 'SIGSTOP') return;
     if (signal === 'SIGKILL' || !this.#ignoringSigterm.has(fake.request.file)) {
-      fake.end({ code: null, signal });
+      fake.exit({ code: null, signal });
     }
   }
 
@@ -125,8 +125,8 @@ export class FakeProcesses implements Processes {
   }
 
   /** Makes the running process of `path` exit spontaneously. */
-  end(path: string, exit: Partial<ProcessExit>): void {
-    this.#findRunning(path).end({
+  exit(path: string, exit: Partial<ProcessExit>): void {
+    this.#findRunning(path).exit({
       code: exit.signal === undefined ? 0 : null,
       signal: null,
       ...exit,
@@ -139,8 +139,8 @@ export class FakeProcesses implements Processes {
   }
 
   /** Makes the most recently started process exit. */
-  endLast(exit: Partial<ProcessExit>): void {
-    [...this.#processes.values()].at(-1)?.end({ code: null, signal: null, ...exit });
+  exitLatest(exit: Partial<ProcessExit>): void {
+    [...this.#processes.values()].at(-1)?.exit({ code: null, signal: null, ...exit });
   }
 
   environmentOf(path: string): Readonly<Record<string, string>> {

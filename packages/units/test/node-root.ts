@@ -5,16 +5,16 @@ import { dirname, join } from 'node:path';
 import { poll, systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
-import { logsIn } from '../src/control/logs-in.js';
+import { openUnitLogs } from '../src/control/logs-in.js';
 import type { NodeControl } from '../src/control/node-control.js';
-import { filesBelow } from '../src/files/files-below.js';
+import { openUnitFiles } from '../src/files/files-below.js';
 import type { Processes } from '../src/processes/processes.js';
 import type { ProcessMapping } from '../src/services/command-builder.js';
 import { Supervisor } from '../src/supervisor/supervisor.js';
 import { FakePower } from '../src/testing/fake-power.js';
 import { FakeProcesses } from './fake-processes.js';
 
-export type NodeRoot = AsyncDisposable & {
+export type TestNode = AsyncDisposable & {
   readonly path: string;
   readonly log: RecordingLog;
   /** "UNIT STATE" changes, in order. */
@@ -23,10 +23,10 @@ export type NodeRoot = AsyncDisposable & {
   /** The interface that the node's programs use. */
   readonly control: NodeControl;
   /** The "reboot" and "turn off" requests from the node's programs. */
-  readonly orders: readonly string[];
-  put(path: string, text: string): void;
+  readonly powerRequests: readonly string[];
+  writeFile(path: string, text: string): void;
   /** Writes a unit file to /etc/systemd/system. */
-  unit(name: string, text: string): void;
+  writeUnit(name: string, text: string): void;
   stateOf(name: string): string | undefined;
   reasonOf(name: string): string | undefined;
   detailOf(name: string): string | undefined;
@@ -35,7 +35,7 @@ export type NodeRoot = AsyncDisposable & {
   subStateOf(name: string): Promise<string>;
 };
 
-export const plainMapping: ProcessMapping = {
+export const identityMapping: ProcessMapping = {
   specifiers: { hostname: 'n1.example', machineId: 'machine', bootId: 'boot' },
   baseEnvironment: { PATH: '/usr/bin:/bin' },
   mapEnvironment: (environment) => ({ ...environment }),
@@ -44,16 +44,16 @@ export const plainMapping: ProcessMapping = {
   isOwnServer: (path) => path === '/own/server',
 };
 
-export function nodeRoot(
+export function createTestNode(
   options: { clock?: Clock; processes?: Processes; mapping?: ProcessMapping } = {},
-): NodeRoot {
+): TestNode {
   const path = mkdtempSync(join(tmpdir(), 'corral-units-'));
   const log = new RecordingLog();
   const changes: string[] = [];
   const supervisor = new Supervisor({
     root: path,
     logFolder: join(path, 'logs'),
-    mapping: options.mapping ?? plainMapping,
+    mapping: options.mapping ?? identityMapping,
     clock: options.clock ?? systemClock,
     logger: log,
     onChange: (unit, state) => void changes.push(`${unit} ${state}`),
@@ -72,13 +72,13 @@ export function nodeRoot(
     supervisor,
     control: {
       units: supervisor.manager,
-      files: filesBelow(path),
-      logs: logsIn(join(path, 'logs')),
+      files: openUnitFiles(path),
+      logs: openUnitLogs(join(path, 'logs')),
       power,
     },
-    orders: power.asked,
-    put: writeFile,
-    unit: (name, text) => writeFile(`etc/systemd/system/${name}`, text),
+    powerRequests: power.asked,
+    writeFile,
+    writeUnit: (name, text) => writeFile(`etc/systemd/system/${name}`, text),
     stateOf: (name) => find(name)?.state,
     reasonOf: (name) => find(name)?.reason,
     detailOf: (name) => find(name)?.detail,
@@ -94,7 +94,7 @@ export function nodeRoot(
   };
 }
 
-export type FakeNode = NodeRoot & {
+export type FakeNode = TestNode & {
   readonly processes: FakeProcesses;
   readonly clock: ManualClock;
 };
@@ -103,8 +103,8 @@ export type FakeNode = NodeRoot & {
 export function fakeNode(units: Readonly<Record<string, string>> = {}): FakeNode {
   const processes = new FakeProcesses();
   const clock = new ManualClock();
-  const node = nodeRoot({ processes, clock });
-  for (const [name, text] of Object.entries(units)) node.unit(name, text);
+  const node = createTestNode({ processes, clock });
+  for (const [name, text] of Object.entries(units)) node.writeUnit(name, text);
   return Object.assign(node, { processes, clock });
 }
 
@@ -114,12 +114,12 @@ export function serviceNode(lines: string): FakeNode {
 }
 
 /** Polls in real time, for tests with real processes. */
-export async function until(description: string, check: () => boolean): Promise<void> {
+export async function waitUntil(description: string, check: () => boolean): Promise<void> {
   const attempt = (): true | undefined => check() || undefined;
   await poll(attempt, { clock: systemClock, timeoutMs: 20_000, intervalMs: 20, what: description });
 }
 
 /** Lets pending promises settle. */
-export async function settled(): Promise<void> {
+export async function flushPromises(): Promise<void> {
   for (let i = 0; i < 20; i += 1) await new Promise((resolve) => setImmediate(resolve));
 }

@@ -3,7 +3,7 @@
 
 export type Severity = 'error' | 'warning' | 'info';
 
-export type AnswerFinding = {
+export type ResponseFinding = {
   readonly severity: Severity;
   /** 1-based. 0 refers to the whole text. */
   readonly line: number;
@@ -25,8 +25,8 @@ export type PlannedStep = {
   readonly settings?: readonly { readonly name: string; readonly value: string }[];
 };
 
-export type CheckAnswer = {
+export type CheckResponse = {
   /** Empty if the text is not a cloud-config. */
   readonly plan: readonly PlannedStep[];
-  readonly files: readonly { readonly findings: readonly AnswerFinding[] }[];
+  readonly files: readonly { readonly findings: readonly ResponseFinding[] }[];
 };

@@ -1,14 +1,14 @@
 // Parses the command line of the validator in a container. The container has its own network, so
 // the server listens on all interfaces by default, and `docker run -p` controls who can reach it.
 import { parseArgs } from 'node:util';
-import { ClusterError, argumentsMessage } from '@corral/kit';
-import { usualPort } from './server.js';
+import { ClusterError, parseArgsErrorMessage } from '@corral/kit';
+import { defaultPort } from './server.js';
 import type { ValidatorOptions } from './server.js';
 
 export const helpText = `usage: cloud-config-validator [flags]
 
   --host ADDRESS      address to listen on (default 0.0.0.0)
-  --port N            port to listen on (default ${usualPort})
+  --port N            port to listen on (default ${defaultPort})
   --allow-host NAME   host name that clients may use in addition to localhost and
                       IP addresses (repeatable)
   --help
@@ -20,7 +20,7 @@ export function readConfig(args: readonly string[]): ValidatorOptions | undefine
   if (values.help === true) return undefined;
   return {
     host: values.host ?? '0.0.0.0',
-    port: readPort(values.port ?? String(usualPort)),
+    port: readPort(values.port ?? String(defaultPort)),
     names: values['allow-host'] ?? [],
   };
 }
@@ -43,6 +43,6 @@ function parseFlags(args: readonly string[]) {
       },
     }).values;
   } catch (error) {
-    throw new ClusterError('E_USAGE', argumentsMessage(error), { cause: error });
+    throw new ClusterError('E_USAGE', parseArgsErrorMessage(error), { cause: error });
   }
 }

@@ -1,9 +1,19 @@
 // The public API of this package.
 export { readPort } from './config.js';
-export { startValidator, usualPort } from './server.js';
+export { startValidator, defaultPort } from './server.js';
 export type { RunningValidator, ValidatorOptions } from './server.js';
 export { validatorRoutes } from './routes.js';
 export type { ValidatorRoutesOptions } from './routes.js';
 export { commonHeaders, pagePolicy } from './page-headers.js';
-export { refusalOfVisit as refusalOf } from '@corral/kit';
-export type { Visit } from '@corral/kit';
+export { checkHostAndOrigin as refusalOf } from '@corral/kit';
+export type { OriginHeaders } from '@corral/kit';
+
+// Deprecated aliases for names that earlier releases exported.
+export {
+  /** @deprecated Use `defaultPort`. */
+  defaultPort as usualPort,
+} from './server.js';
+export type {
+  /** @deprecated Use `OriginHeaders`. */
+  OriginHeaders as Visit,
+} from '@corral/kit';

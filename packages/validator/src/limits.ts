@@ -2,4 +2,4 @@
 
 /** The largest user-data that any cloud provider accepts. */
 export const textBytesMax = 256 * 1024;
-export const tooLong = `the cloud-config is larger than the limit of ${textBytesMax / 1024} KiB`;
+export const tooLargeMessage = `the cloud-config is larger than the limit of ${textBytesMax / 1024} KiB`;

@@ -13,12 +13,12 @@ import {
   userDataText,
 } from '@corral/cloudinit';
 import type { ReferenceEntry } from '@corral/cloudinit';
-import { TextEncodingError, refusalOfVisit } from '@corral/kit';
+import { TextEncodingError, checkHostAndOrigin } from '@corral/kit';
 import { page } from '#page';
-import type { CheckAnswer } from './answer.js';
-import { textBytesMax, tooLong } from './limits.js';
+import type { CheckResponse } from './answer.js';
+import { textBytesMax, tooLargeMessage } from './limits.js';
 import { commonHeaders, pagePolicy } from './page-headers.js';
-import { withinTime } from './time-limit.js';
+import { runWithTimeout } from './time-limit.js';
 
 export type ValidatorRoutesOptions = {
   /**
@@ -44,12 +44,12 @@ export function validatorRoutes(
   );
   app.addHook('onRequest', async (request, reply) => {
     reply.headers(commonHeaders);
-    const rejection = names && refusalOfVisit(request.headers, names);
+    const rejection = names && checkHostAndOrigin(request.headers, names);
     if (rejection !== undefined) await sendError(reply, 403, rejection);
   });
   app.setErrorHandler((error: FastifyError, _request, reply) => {
     const code = isUnreadable(error) ? 400 : (error.statusCode ?? 500);
-    return sendError(reply, code, code === 413 ? tooLong : error.message);
+    return sendError(reply, code, code === 413 ? tooLargeMessage : error.message);
   });
 
   app.get('/', { prefixTrailingSlash: 'slash' }, (_request, reply) =>
@@ -60,11 +60,11 @@ export function validatorRoutes(
   );
   app.get('/health', () => ({ result: null }));
   app.post('/check', { bodyLimit: textBytesMax }, (request, reply) => {
-    const response = withinTime(checkTimeoutMs, () => checkText(bodyToBuffer(request.body)));
+    const response = runWithTimeout(checkTimeoutMs, () => checkText(bodyToBuffer(request.body)));
     return response ?? sendError(reply, 422, timeoutMessage);
   });
   app.put('/validate', { bodyLimit: textBytesMax }, (request, reply) => {
-    const response = withinTime(checkTimeoutMs, () => ({
+    const response = runWithTimeout(checkTimeoutMs, () => ({
       result: referenceResult(bodyToBuffer(request.body)),
     }));
     return response ?? sendError(reply, 422, timeoutMessage);
@@ -98,7 +98,7 @@ function checkText(bytes: Buffer) {
   return {
     ...checkReport([{ file: reportFileName, check: checkParsed(data, text) }]),
     plan: data.kind === 'cloud-config' ? explainPlan(data.config, noAddresses) : [],
-  } satisfies CheckAnswer;
+  } satisfies CheckResponse;
 }
 
 /**

@@ -2,7 +2,13 @@
 import type { AddressInfo } from 'node:net';
 import fastify from 'fastify';
 import type { FastifyInstance } from 'fastify';
-import { ClusterError, bracketed, errorMessage, schemaless, systemErrorCode } from '@corral/kit';
+import {
+  ClusterError,
+  bracketHost,
+  errorMessage,
+  noSchemaController,
+  systemErrorCode,
+} from '@corral/kit';
 import { validatorRoutes } from './routes.js';
 import type { ValidatorRoutesOptions } from './routes.js';
 
@@ -19,13 +25,13 @@ export type RunningValidator = {
   close(): Promise<void>;
 };
 
-export const usualPort = 8088;
+export const defaultPort = 8088;
 
 /** Rejects with a ClusterError (E_PORT_TAKEN or E_FAILED) if the server cannot listen. */
 export async function startValidator(options: ValidatorOptions): Promise<RunningValidator> {
-  const { host, port = usualPort, names, requestTimeoutMs = 10_000 } = options;
+  const { host, port = defaultPort, names, requestTimeoutMs = 10_000 } = options;
   const app = fastify({
-    schemaController: schemaless,
+    schemaController: noSchemaController,
     forceCloseConnections: true,
     requestTimeout: requestTimeoutMs,
     http: {
@@ -46,12 +52,12 @@ export async function startValidator(options: ValidatorOptions): Promise<Running
       return startValidator({ ...options, port: 0 });
     }
     await app.close();
-    throw listenError(`http://${bracketed(host)}:${port}`, isPortInUse, error);
+    throw listenError(`http://${bracketHost(host)}:${port}`, isPortInUse, error);
   }
   const address: AddressInfo | string | undefined = app.addresses()[0];
   const boundPort = typeof address === 'object' ? address.port : port;
   return {
-    url: `http://${bracketed(host)}:${boundPort}/`,
+    url: `http://${bracketHost(host)}:${boundPort}/`,
     close: () => app.close(),
   };
 }

@@ -7,7 +7,7 @@ const script = new Script('work()');
  * Returns undefined if `work` timed out. It can be interrupted at any point, so it must not leave
  * shared state half updated.
  */
-export function withinTime<T extends object>(timeoutMs: number, work: () => T): T | undefined {
+export function runWithTimeout<T extends object>(timeoutMs: number, work: () => T): T | undefined {
   let result: T | undefined;
   const runAndStore = (): void => {
     result = work();

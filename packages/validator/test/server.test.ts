@@ -8,7 +8,7 @@ import type { FastifyInstance } from 'fastify';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { startValidator, validatorRoutes } from '../src/index.js';
 import type { RunningValidator, ValidatorOptions } from '../src/index.js';
-import { ask } from '@corral/kit/testing';
+import { rawFetch } from '@corral/kit/testing';
 
 const options: ValidatorOptions = { host: '127.0.0.1', port: 0, names: ['checks.example'] };
 const invalidConfig = '#cloud-config\nhostnme: n1\ncoreos:\n  update:\n    reboot-strategy: no\n';
@@ -21,7 +21,7 @@ afterAll(() => server.close());
 
 describe('PUT /validate', () => {
   const validate = (body: string | Buffer, headers = {}) =>
-    ask(`${server.url}validate`, { method: 'PUT', body, headers });
+    rawFetch(`${server.url}validate`, { method: 'PUT', body, headers });
 
   it('responds like the CoreOS validator', async () => {
     const { status, headers, body } = await validate(invalidConfig);
@@ -55,7 +55,7 @@ describe('PUT /validate', () => {
 describe('Host and Origin checks', () => {
   const port = () => new URL(server.url).port;
   const postCheck = (headers: Readonly<Record<string, string>>) =>
-    ask(`${server.url}check`, { method: 'POST', body: invalidConfig, headers });
+    rawFetch(`${server.url}check`, { method: 'POST', body: invalidConfig, headers });
 
   it.each([
     ['from the page itself', '127.0.0.1', 'http://127.0.0.1'],
@@ -90,7 +90,7 @@ describe('Host and Origin checks', () => {
   });
 
   it('serves the page with a Content-Security-Policy that blocks external resources and injected scripts', async () => {
-    const { headers, body } = await ask(server.url);
+    const { headers, body } = await rawFetch(server.url);
 
     const policy = String(headers['content-security-policy']);
     expect(policy).toContain("default-src 'none'");

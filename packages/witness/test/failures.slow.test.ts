@@ -5,9 +5,9 @@ import { request } from 'node:http';
 import { connect } from 'node:http2';
 import { promisify } from 'node:util';
 import { rpcs } from '@corral/etcd3';
-import { framed } from '@corral/grpc/messages';
+import { frameMessage } from '@corral/grpc/messages';
 import { systemClock } from '@corral/kit';
-import { ask } from '@corral/kit/testing';
+import { rawFetch } from '@corral/kit/testing';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { Witness } from '../src/index.js';
 import type { EtcdSeen, FailureKind } from '../src/index.js';
@@ -85,7 +85,9 @@ describe.each(stores)('before %s', (_, start) => {
           'content-type': 'application/grpc',
           te: 'trailers',
         };
-        const stream = session.request(head).end(framed(rpcs.put.request.encode({ key: 'a' })));
+        const stream = session
+          .request(head)
+          .end(frameMessage(rpcs.put.request.encode({ key: 'a' })));
         const said: Record<string, unknown> = {};
         for (const event of ['response', 'trailers'])
           stream.on(event, (fields: object) => Object.assign(said, fields));
@@ -156,9 +158,9 @@ describe.each(stores)('before %s', (_, start) => {
     } as const;
     witness.begin({ failure: { ...failure, until: 'read' } });
 
-    const put = ask(`${url}/v2/keys/r?value=1`, { method: 'PUT' });
+    const put = rawFetch(`${url}/v2/keys/r?value=1`, { method: 'PUT' });
     await until(() => witness.seen.length > 0);
-    const get = await ask(`${url}/v2/keys/r`);
+    const get = await rawFetch(`${url}/v2/keys/r`);
 
     expect([get.status, (await put).status]).toEqual([404, 201]);
     expect(witness.seen[0]?.failure).toBe('overtaken');
@@ -281,7 +283,7 @@ describe.each(stores)('before %s', (_, start) => {
   it('marks a put over another HTTP/1.1 connection of the process that lost its lease', async () => {
     begin('lease-expired', 'Put b').close();
     const post = (path: string, body: string): Promise<unknown> =>
-      ask(`${url}/v3/${path}`, { method: 'POST', body });
+      rawFetch(`${url}/v3/${path}`, { method: 'POST', body });
     await post('lease/grant', '{"ID":41,"TTL":60}');
     await post('kv/put', '{"key":"YQ==","lease":41}');
     watchOver(`${url}/v3/watch`, 'POST', '{"create_request":{"key":"eg=="}}');
@@ -345,10 +347,10 @@ describe.each(stores)('before %s', (_, start) => {
     expect(witness.outage).toBeUndefined();
 
     const begun = systemClock.now();
-    const reset = await ask(`${url}/version`).catch((error: unknown) => error);
-    const refused = await ask(`${url}/version`).catch((error: unknown) => error);
+    const reset = await rawFetch(`${url}/version`).catch((error: unknown) => error);
+    const refused = await rawFetch(`${url}/version`).catch((error: unknown) => error);
     const isUp = (): Promise<boolean> =>
-      ask(`${url}/version`).then(
+      rawFetch(`${url}/version`).then(
         () => true,
         () => false,
       );
@@ -381,7 +383,9 @@ describe.each(stores)('before %s', (_, start) => {
   it('over HTTP/1.1 the connection ends', async () => {
     const put = (value: string): Promise<unknown> => {
       const body = JSON.stringify({ key: 'YQ==', value });
-      return ask(`${url}/v3/kv/put`, { method: 'POST', body }).catch((error: unknown) => error);
+      return rawFetch(`${url}/v3/kv/put`, { method: 'POST', body }).catch(
+        (error: unknown) => error,
+      );
     };
 
     begin('answer-lost', 'Put a').close();
@@ -402,7 +406,7 @@ describe.each(stores)('before %s', (_, start) => {
     begin('watch-ended', 'Watch /v2/keys/b: set b').close();
     const v2 = watchOver(`${url}/v2/keys/b?wait=true`, 'GET');
     await until(() => witness.seen[0]?.answer === 'watching');
-    await ask(`${store.url}/v2/keys/b?value=lost`, { method: 'PUT' });
+    await rawFetch(`${store.url}/v2/keys/b?value=lost`, { method: 'PUT' });
     await v2.closed;
 
     expect(gateway.text).not.toContain('put');

@@ -1,8 +1,14 @@
 // The order of frames when a fault ends a call while others are in flight.
 import { EventEmitter } from 'node:events';
 import { rpcs } from '@corral/etcd3';
-import { clientPreface, frameOf, frameType, headerFrames, numberFrame } from '@corral/grpc/http2';
-import { framed } from '@corral/grpc/messages';
+import {
+  clientPreface,
+  buildFrame,
+  frameType,
+  headerFrames,
+  uint32Frame,
+} from '@corral/grpc/http2';
+import { frameMessage } from '@corral/grpc/messages';
 import { ManualClock } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { Disguise } from '../src/etcd/calls/disguise.js';
@@ -13,7 +19,7 @@ import { Store } from '../src/etcd/run/store.js';
 import { outageMs } from '../src/index.js';
 import type { FailureKind } from '../src/index.js';
 
-const settings = frameOf(frameType.settings, 0, 0, Buffer.alloc(0));
+const settings = buildFrame(frameType.settings, 0, 0, Buffer.alloc(0));
 
 /** The client has sent `Get a` without waiting for the member. `toClient` has the types of frames, and `end`. */
 function askedAtOnce(kind: FailureKind, metadata: readonly [string, string][] = []) {
@@ -33,9 +39,12 @@ function askedAtOnce(kind: FailureKind, metadata: readonly [string, string][] = 
   const clock = new ManualClock();
   const run = new EtcdRun(clock, store, { failure: { name: 'Get a', count: 1, kind } });
   beginLink(pair, run, new Disguise());
-  const message = framed(rpcs.range.request.encode({ key: 'a' }));
+  const message = frameMessage(rpcs.range.request.encode({ key: 'a' }));
   const head = headersOf([[':path', rpcs.range.path], ...metadata]);
-  client.emit('data', Buffer.concat([clientPreface, head, frameOf(frameType.data, 1, 1, message)]));
+  client.emit(
+    'data',
+    Buffer.concat([clientPreface, head, buildFrame(frameType.data, 1, 1, message)]),
+  );
   return { client, member, toClient, clock };
 }
 
@@ -66,7 +75,7 @@ it('what a member sends of a call that was failed never reaches the client', () 
   member.emit('data', settings);
   const atFirst = toClient.splice(0);
 
-  client.emit('data', numberFrame(frameType.reset, 1, 8));
+  client.emit('data', uint32Frame(frameType.reset, 1, 8));
   member.emit('data', headersOf([['grpc-status', '1']]));
 
   expect(atFirst).toContain(frameType.headers);
@@ -76,7 +85,7 @@ it('what a member sends of a call that was failed never reaches the client', () 
 it('a held call that the member has ended at its deadline gets no second end', async () => {
   const { member, toClient, clock } = askedAtOnce('no-leader');
 
-  member.emit('data', Buffer.concat([settings, numberFrame(frameType.reset, 1, 8)]));
+  member.emit('data', Buffer.concat([settings, uint32Frame(frameType.reset, 1, 8)]));
   await clock.advance(outageMs);
 
   expect(toClient).toEqual([frameType.settings, frameType.reset, frameType.windowUpdate]);

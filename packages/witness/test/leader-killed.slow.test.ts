@@ -1,7 +1,7 @@
 // The member that a request is meant for dies as the request arrives. A test with a cluster is in
 // packages/cluster/test/leader-killed.slow.test.ts.
 import { systemClock } from '@corral/kit';
-import { ask } from '@corral/kit/testing';
+import { rawFetch } from '@corral/kit/testing';
 import { expect, it, onTestFinished } from 'vitest';
 import { Witness } from '../src/index.js';
 import { GrpcClient, until } from './support/client.js';
@@ -29,7 +29,7 @@ it.each(stores)('before %s, the connection ends, and the port is closed', async 
   let again: unknown;
   const isRefused = (): boolean =>
     (again as { code?: string } | undefined)?.code === 'ECONNREFUSED';
-  while (!isRefused()) again = await ask(`${url}/version`).catch((error: unknown) => error);
+  while (!isRefused()) again = await rawFetch(`${url}/version`).catch((error: unknown) => error);
   await otherClient.call('put', { key: 'a' });
 
   expect(killed).toEqual([store.url]);

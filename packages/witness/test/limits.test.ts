@@ -1,7 +1,7 @@
 // The proxy buffers no more of an etcd message than its limit. Larger ones are forwarded without being inspected.
 import { gzipSync } from 'node:zlib';
 import { rpcs } from '@corral/etcd3';
-import { framed } from '@corral/grpc/messages';
+import { frameMessage } from '@corral/grpc/messages';
 import { ManualClock } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { callOf } from '../src/etcd/calls/call.js';
@@ -41,7 +41,9 @@ function repeat(count: number, send: (piece: Buffer) => unknown): void {
 it.each(sizes)('a gRPC request of %i MiB', (size, inspected) => {
   const { run, line } = start('/');
   const stream = new GrpcStream(1, 'put', callOf('put', run, line), 'application/grpc');
-  const bytes = framed(rpcs.put.request.encode({ key: 'a', value: 'A'.repeat(size * 2 ** 20) }));
+  const bytes = frameMessage(
+    rpcs.put.request.encode({ key: 'a', value: 'A'.repeat(size * 2 ** 20) }),
+  );
 
   for (let at = 0; at < bytes.length; at += 16_384) stream.request(bytes.subarray(at, at + 16_384));
 

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { Metadata } from '@grpc/grpc-js';
-import { ManualClock, ask } from '@corral/kit/testing';
+import { ManualClock, rawFetch } from '@corral/kit/testing';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { Witness, outageMs } from '../src/index.js';
 import type { FailureKind } from '../src/index.js';
@@ -52,8 +52,8 @@ const noted = (count: number): Promise<void> => until(() => witness.seen.length 
 const hit = (): readonly string[] =>
   witness.seen.flatMap(({ text, failure }) => (failure === undefined ? [] : text));
 const errorOf = (call: Promise<unknown>): Promise<unknown> => call.catch((error: unknown) => error);
-const post = (path: string, body: string, headers = {}): ReturnType<typeof ask> =>
-  ask(`${url}/v3/${path}`, { method: 'POST', body, headers });
+const post = (path: string, body: string, headers = {}): ReturnType<typeof rawFetch> =>
+  rawFetch(`${url}/v3/${path}`, { method: 'POST', body, headers });
 
 describe('no-leader', () => {
   it('has not hit a search whose request is served without a leader', async () => {
@@ -164,10 +164,10 @@ describe('no-leader', () => {
   it('delays v2 writes and quorum reads, and serves other reads', async () => {
     begin('no-leader', 'PUT /v2/keys/a').close();
 
-    const put = ask(`${url}/v2/keys/a?value=1`, { method: 'PUT' });
+    const put = rawFetch(`${url}/v2/keys/a?value=1`, { method: 'PUT' });
     await noted(1);
-    const quorum = ask(`${url}/v2/keys/?quorum=true`);
-    const local = await ask(`${url}/v2/keys/a`);
+    const quorum = rawFetch(`${url}/v2/keys/?quorum=true`);
+    const local = await rawFetch(`${url}/v2/keys/a`);
     await noted(3);
     await clock.advance(outageMs);
 
@@ -203,7 +203,9 @@ describe('unavailable', () => {
     const put = await errorOf(client.call('put', { key: 'a' }));
     await closed;
     await clock.advance(outageMs - 1);
-    const during = await Promise.all(witness.urls.map((one) => errorOf(ask(`${one}/version`))));
+    const during = await Promise.all(
+      witness.urls.map((one) => errorOf(rawFetch(`${one}/version`))),
+    );
     await clock.advance(1);
     await witness.ready();
     using next = new GrpcClient(url);

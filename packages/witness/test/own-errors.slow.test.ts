@@ -1,9 +1,9 @@
 // An exception in the proxy ends a connection, which must not pass for a fault or for the application's own error.
 import { once } from 'node:events';
 import { connect } from 'node:net';
-import { clientPreface, frameOf, frameType } from '@corral/grpc/http2';
+import { clientPreface, buildFrame, frameType } from '@corral/grpc/http2';
 import { systemClock } from '@corral/kit';
-import { ask } from '@corral/kit/testing';
+import { rawFetch } from '@corral/kit/testing';
 import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
 import { Witness } from '../src/index.js';
 import { Names } from '../src/names/vocabulary.js';
@@ -38,7 +38,7 @@ async function overGrpc(): Promise<void> {
   await client.call('put', { key: 'a' });
 }
 
-const overHttp1 = (): Promise<unknown> => ask(`${url}/v2/keys/a`);
+const overHttp1 = (): Promise<unknown> => rawFetch(`${url}/v2/keys/a`);
 
 it.each([
   ['gRPC', overGrpc],
@@ -70,8 +70,8 @@ const http2 = (frame: Buffer): Buffer => Buffer.concat([clientPreface, frame]);
 
 it.each([
   ['a wrong preface', Buffer.from('PRI and then no HTTP/2 at all')],
-  ['a wrong header block', http2(frameOf(frameType.headers, 4, 1, Buffer.from([255])))],
-  ['a short WINDOW_UPDATE', http2(frameOf(frameType.windowUpdate, 0, 0, Buffer.alloc(1)))],
+  ['a wrong header block', http2(buildFrame(frameType.headers, 4, 1, Buffer.from([255])))],
+  ['a short WINDOW_UPDATE', http2(buildFrame(frameType.windowUpdate, 0, 0, Buffer.alloc(1)))],
   [
     'a chunk without a size',
     Buffer.from('PUT / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\nx\r\n'),

@@ -3,7 +3,7 @@ import { createServer } from 'node:http';
 import { Metadata, status } from '@grpc/grpc-js';
 import { Etcd3Client } from '@corral/etcd-client/v3';
 import { systemClock, systemErrorCode } from '@corral/kit';
-import { ask } from '@corral/kit/testing';
+import { rawFetch } from '@corral/kit/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Witness } from '../src/index.js';
 import { GrpcClient, until } from './support/client.js';
@@ -102,7 +102,10 @@ describe.each(stores)('before %s', (_, start) => {
 
   it('what cannot be read is refused by the member', async () => {
     const read = async (base: string): Promise<unknown> => {
-      const { status, body } = await ask(`${base}/v3/kv/put`, { method: 'POST', body: '{"key":5' });
+      const { status, body } = await rawFetch(`${base}/v3/kv/put`, {
+        method: 'POST',
+        body: '{"key":5',
+      });
       return [status, body];
     };
 
@@ -138,7 +141,7 @@ it('refuses connections as long as the member does', async () => {
   await store.stop();
   const { code } = await watch.ended;
   const askThere = (): Promise<unknown> =>
-    ask(`${url}/version`).then(
+    rawFetch(`${url}/version`).then(
       (answer) => answer.status,
       (error: unknown) => systemErrorCode(error),
     );

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { systemClock } from '@corral/kit';
-import { tellNotTested } from '@corral/kit/testing';
+import { reportNotTested } from '@corral/kit/testing';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 import { Witness } from '../src/index.js';
 import { GrpcClient } from './support/client.js';
@@ -127,7 +127,7 @@ it.for([
 ] as const)('as process 1 of a container it %s', async ([, command, failure], { skip }) => {
   const apart = ['--map-root-user', '--pid', '--fork', '--mount-proc'];
   if (spawnSync('unshare', [...apart, 'true']).status !== 0) {
-    tellNotTested(
+    reportNotTested(
       'not tested: --kill as process 1, since unshare cannot make a PID namespace here',
     );
     skip();

@@ -1,6 +1,6 @@
 // A program with a witness before its store, without failures.
 import { systemClock } from '@corral/kit';
-import { ask } from '@corral/kit/testing';
+import { rawFetch } from '@corral/kit/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Witness, WitnessError } from '../src/index.js';
 import type { Seen } from '../src/index.js';
@@ -78,25 +78,25 @@ describe.each(stores)('before %s', (_, start) => {
   it('the JSON gateway and the v2 API pass', async () => {
     witness.begin();
     const post = (path: string, body: object): Promise<unknown> =>
-      ask(`${url}/v3/${path}`, { method: 'POST', body: JSON.stringify(body) });
+      rawFetch(`${url}/v3/${path}`, { method: 'POST', body: JSON.stringify(body) });
 
     await post('kv/put', { key: 'YQ==', value: 'Yg==' });
     await post('kv/range', { key: 'YQ==' });
     const form = { 'Content-Type': 'application/x-www-form-urlencoded' };
-    await ask(`${url}/v2/keys/q/1?prevExist=false`, {
+    await rawFetch(`${url}/v2/keys/q/1?prevExist=false`, {
       method: 'PUT',
       headers: form,
       body: 'value=1',
     });
-    await ask(`${url}/v2/keys/q/1`, {
+    await rawFetch(`${url}/v2/keys/q/1`, {
       method: 'PUT',
       headers: form,
       body: 'value=2&prevExist=false',
     });
-    await ask(`${url}/v2/keys/q/2`);
-    const version = await ask(`${url}/version`);
+    await rawFetch(`${url}/v2/keys/q/2`);
+    const version = await rawFetch(`${url}/version`);
 
-    expect(version.body).toBe((await ask(`${store.url}/version`)).body);
+    expect(version.body).toBe((await rawFetch(`${store.url}/version`)).body);
     expect(told(witness.seen)).toEqual([
       'Put a -> taken',
       'Get a -> found',
@@ -112,9 +112,9 @@ describe.each(stores)('before %s', (_, start) => {
 
     const { members } = await client.call('memberList', {});
     const path = `${url}/v3/cluster/member/list`;
-    const { body } = await ask(path, { method: 'POST', body: '{}' });
-    const v2 = await ask(`${url}/v2/members`);
-    const machines = await ask(`${url}/v2/machines`);
+    const { body } = await rawFetch(path, { method: 'POST', body: '{}' });
+    const v2 = await rawFetch(`${url}/v2/members`);
+    const machines = await rawFetch(`${url}/v2/machines`);
 
     expect(members.map(({ clientUrls }) => clientUrls)).toEqual([[url]]);
     for (const text of [body, v2.body]) {

@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { lackOfNode } from '@corral/kit/needed-node';
+import { checkNodeVersion } from '@corral/kit/needed-node';
 import { namedNodes, temporaryFolder } from './shipped.js';
 import type { Ran } from './shipped.js';
 
@@ -23,7 +23,7 @@ export async function runOnOldNodes(
   await using folder = await temporaryFolder();
   const preload = join(folder.path, 'pretend.cjs');
   await writeFile(preload, pretence);
-  const old = namedNodes().filter(([version]) => lackOfNode(version.slice(1)) !== undefined);
+  const old = namedNodes().filter(([version]) => checkNodeVersion(version.slice(1)) !== undefined);
   const nodes = [
     ...old.map(([version, node]) => ({ version: version.slice(1), node, options: '' })),
     { version: pretended, node: process.execPath, options: `--require ${preload}` },

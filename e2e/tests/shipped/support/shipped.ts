@@ -8,8 +8,8 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { poll, systemClock } from '@corral/kit';
-import { lackOfNode } from '@corral/kit/needed-node';
-import { tellNotTested } from '@corral/kit/testing';
+import { checkNodeVersion } from '@corral/kit/needed-node';
+import { reportNotTested } from '@corral/kit/testing';
 import { afterAll, beforeAll } from 'vitest';
 
 const installation = join(import.meta.dirname, '../../../..');
@@ -126,9 +126,11 @@ export function allInstalled(): readonly (readonly [string, Shipped])[] {
 
 /** The Node that runs this, and those that CORRAL_TEST_NODES names and that our programs take. */
 function nodes(): readonly (readonly [string, string])[] {
-  const named = namedNodes().filter(([version]) => lackOfNode(version.slice(1)) === undefined);
+  const named = namedNodes().filter(
+    ([version]) => checkNodeVersion(version.slice(1)) === undefined,
+  );
   if (named.length === 0) {
-    tellNotTested(
+    reportNotTested(
       `our programs are tried with Node ${process.version} alone: CORRAL_TEST_NODES names no others`,
     );
   }

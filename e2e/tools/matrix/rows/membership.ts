@@ -1,6 +1,6 @@
 // Members that come and go while others fail, and restarts one after another.
 import { errorMessage, systemClock } from '@corral/kit';
-import { isCode } from '@corral/cluster/errors';
+import { hasErrorCode } from '@corral/cluster/errors';
 import { TreeCopy } from '../../../support/tree-copy.js';
 import { Turns } from '../means/turns.js';
 import { failures, longestGapMs } from './latency.js';
@@ -132,7 +132,7 @@ export const membership: readonly Row[] = [
         .catch((e: unknown) => e);
       stage.holds(
         'a bad system is refused',
-        isCode(failure, 'E_UPGRADE_WORSE'),
+        hasErrorCode(failure, 'E_UPGRADE_WORSE'),
         errorMessage(failure),
       );
       const { nodes: after } = await cluster.upgradePlan({});

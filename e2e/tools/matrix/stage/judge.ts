@@ -1,6 +1,6 @@
 // What holds after every row, whatever was broken: the cluster comes back whole, no acknowledged write
 // is lost, what clients saw is linearizable, all members hold the same, and no term had two leaders.
-import { changesOf, checkHistory, checkLocks, checkWatch } from '@corral/checker';
+import { acknowledgedChanges, checkHistory, checkLocks, checkWatch } from '@corral/checker';
 import type { History } from '@corral/checker';
 import type { Counts } from '@corral/cluster';
 import { patienceMs } from './stage.js';
@@ -51,7 +51,7 @@ function judgeHistory(stage: Stage, history: History): void {
 function judgeWitnesses(stage: Stage, history: History): void {
   const { watchers, holds } = history;
   if (watchers !== undefined) {
-    const verdict = checkWatch(watchers, changesOf(history), { transactions: true });
+    const verdict = checkWatch(watchers, acknowledgedChanges(history), { transactions: true });
     if (verdict.kind === 'violation') stage.reasons.push(verdict.reason);
     else stage.saw('changes watched', verdict.changes, '', { least: 1 });
   }
@@ -68,7 +68,7 @@ async function judgeWatchers(stage: Stage): Promise<void> {
     if (watchers.length === 0) continue;
     const heard = [];
     for (const watcher of watchers) heard.push(await watcher.stop());
-    const verdict = checkWatch(heard, changesOf(load.history));
+    const verdict = checkWatch(heard, acknowledgedChanges(load.history));
     if (verdict.kind === 'violation') stage.reasons.push(verdict.reason);
     else stage.saw('changes watched', heard[0]?.changes.length ?? 0, '', { least: 1 });
   }

@@ -1,6 +1,6 @@
 // A client that watches all that a workload writes, over all that happens to the cluster: what it
 // heard is judged by the checker.
-import { changesOf } from '@corral/checker';
+import { acknowledgedChanges } from '@corral/checker';
 import type { Change, Watcher as Heard } from '@corral/checker';
 import type { Workload } from '@corral/cluster';
 import { isEtcdError } from '@corral/etcd-client';
@@ -39,7 +39,7 @@ export class Watcher {
 
   /** After the end of the load: waits for its last change. Rejects when that does not come. */
   async stop(): Promise<Heard> {
-    const changes = changesOf(this.load.history);
+    const changes = acknowledgedChanges(this.load.history);
     const last = changes.reduce((highest, { index }) => Math.max(highest, index), 0);
     try {
       await until(

@@ -67,17 +67,17 @@ export function* writeJepsen(history: History): Generator<string> {
       const jepsenCall = fromAction(action);
       if (jepsenCall === undefined) return [];
       const [f, argument] = jepsenCall;
-      const invocation = { at: invokedAt, type: 'invoke', client, f, value: argument };
+      const invocation = { time: invokedAt, type: 'invoke', client, f, value: argument };
       if (returnedAt === undefined) return [invocation];
       const type = { ok: 'ok', refused: 'fail', 'not-taken': 'fail', unknown: 'info' }[
         outcome.kind
       ];
       const isSuccessfulRead = action.kind === 'get' && outcome.kind === 'ok';
       const value = isSuccessfulRead ? toEdn(outcome.node?.value) : argument;
-      return [invocation, { at: returnedAt, type, client, f, value }];
+      return [invocation, { time: returnedAt, type, client, f, value }];
     },
   );
-  for (const { at: time, type, client, f, value } of events.sort((a, b) => a.at - b.at)) {
+  for (const { time, type, client, f, value } of events.sort((a, b) => a.time - b.time)) {
     const timeNs = Math.round(time * 1e6);
     yield `{:process ${client}, :type :${type}, :f :${f}, :value ${value}, :time ${timeNs}}`;
   }

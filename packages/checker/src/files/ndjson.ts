@@ -5,9 +5,9 @@
 import type {
   Action,
   Change,
-  Cleared,
+  IndexCleared,
   History,
-  Hold,
+  LockHold,
   Mark,
   Operation,
   Outcome,
@@ -15,9 +15,9 @@ import type {
 } from '../history/history.js';
 
 /** Arbitrary metadata about a history file, such as the seed, commit and versions. */
-export type Meta = { readonly [name: string]: string | number | boolean };
+export type HistoryMetadata = { readonly [name: string]: string | number | boolean };
 
-export type HistoryFile = { readonly meta: Meta; readonly history: History };
+export type HistoryFile = { readonly meta: HistoryMetadata; readonly history: History };
 
 /** Thrown for a line that is not valid in a history file. `line` is 1-based. */
 export class HistoryFormatError extends Error {
@@ -33,20 +33,20 @@ export class HistoryFormatError extends Error {
 const formatId = 'corral-history/1';
 
 /** Yields the lines of a history file, without line endings. */
-export function* writeHistory(history: History, meta: Meta = {}): Generator<string> {
+export function* writeHistory(history: History, meta: HistoryMetadata = {}): Generator<string> {
   yield JSON.stringify({ kind: 'meta', format: formatId, ...meta });
-  const events: { at: number; text: () => string }[] = [];
+  const events: { time: number; format: () => string }[] = [];
   history.operations.forEach((operation, op) => {
     const { client, key, node, action, invokedAt, returnedAt, outcome } = operation;
     const isPut = 'isPut' in action;
     const input = { ...action, kind: undefined, isPut: undefined };
     const invocation = { op, client, f: isPut ? 'put' : action.kind, key, node, in: input };
-    events.push({ at: invokedAt, text: () => toLine(invokedAt, 'invoke', invocation) });
+    events.push({ time: invokedAt, format: () => toLine(invokedAt, 'invoke', invocation) });
     if (returnedAt === undefined) return;
     const [kind, completion] = toCompletion(outcome);
     events.push({
-      at: returnedAt,
-      text: () => toLine(returnedAt, kind, { op, client, ...completion }),
+      time: returnedAt,
+      format: () => toLine(returnedAt, kind, { op, client, ...completion }),
     });
   });
   for (const { at: time, until, kind, text } of history.marks) {
@@ -55,11 +55,11 @@ export function* writeHistory(history: History, meta: Meta = {}): Generator<stri
       text,
       ...(until === undefined ? {} : { until: toNanoseconds(until) }),
     };
-    events.push({ at: time, text: () => toLine(time, 'mark', mark) });
+    events.push({ time, format: () => toLine(time, 'mark', mark) });
   }
   // At equal times, an invocation sorts before its completion, because the sort is stable and it
   // was added first.
-  for (const event of events.sort((a, b) => a.at - b.at)) yield event.text();
+  for (const event of events.sort((a, b) => a.time - b.time)) yield event.format();
   yield* holdAndWatcherLines(history.holds ?? [], history.watchers ?? []);
 }
 
@@ -73,10 +73,10 @@ export function readHistory(lines: Iterable<string>): HistoryFile {
 /** Parses a history file incrementally, for files that are too large for one string. */
 export class HistoryReader {
   #lineNumber = 0;
-  #meta: Meta | undefined;
+  #meta: HistoryMetadata | undefined;
   readonly #operations = new Map<number, Operation>();
   readonly #marks: Mark[] = [];
-  readonly #holds: Hold[] = [];
+  readonly #holds: LockHold[] = [];
   readonly #watchers = new Map<string, Watcher & { readonly changes: Change[] }>();
 
   /** Throws a HistoryFormatError if the line is invalid. */
@@ -91,7 +91,7 @@ export class HistoryReader {
         this.#fail(`expected {"kind":"meta","format":"${formatId}", ...} first`);
       }
       const meta = Object.entries(event).filter(([name]) => name !== 'kind' && name !== 'format');
-      this.#meta = Object.fromEntries(meta) as Meta;
+      this.#meta = Object.fromEntries(meta) as HistoryMetadata;
       return;
     }
     const { kind } = event;
@@ -193,7 +193,7 @@ export class HistoryReader {
       lock: this.#readString(event, 'lock'),
       createRevision: this.#readNumber(event, 'createRevision'),
       ...Object.fromEntries(presentFields.map((name) => [name, this.#readNumber(event, name)])),
-      ...({ ttl, renewedAt, leftAt, seenAt } as Pick<Hold, (typeof timeFields)[number]>),
+      ...({ ttl, renewedAt, leftAt, seenAt } as Pick<LockHold, (typeof timeFields)[number]>),
       ...(event['goneAt'] === undefined ? {} : { goneAt: this.#readNumber(event, 'goneAt') / 1e6 }),
     });
   }
@@ -209,7 +209,7 @@ export class HistoryReader {
       changes: [],
       ...(event['from'] === undefined ? {} : { from: this.#readNumber(event, 'from') }),
       ...(event['until'] === undefined ? {} : { until: this.#readNumber(event, 'until') }),
-      ...(cleared === undefined ? {} : { cleared: cleared as readonly Cleared[] }),
+      ...(cleared === undefined ? {} : { cleared: cleared as readonly IndexCleared[] }),
     });
   }
 
@@ -271,7 +271,7 @@ const optionalRevisionFields = ['heldFrom', 'lastWrite', 'goneFrom'] as const;
 const timeFields = ['ttl', 'renewedAt', 'leftAt', 'seenAt'] as const;
 
 function* holdAndWatcherLines(
-  holds: readonly Hold[],
+  holds: readonly LockHold[],
   watchers: readonly Watcher[],
 ): Generator<string> {
   for (const hold of holds) {

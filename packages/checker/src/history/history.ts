@@ -22,15 +22,15 @@ export type Action =
   | { readonly kind: 'create'; readonly value: string }
   /** A write with prevExist=true. */
   | { readonly kind: 'update'; readonly value: string }
-  | { readonly kind: 'compareAndSwap'; readonly value: string; readonly previous: Previous }
+  | { readonly kind: 'compareAndSwap'; readonly value: string; readonly previous: Precondition }
   | { readonly kind: 'delete' }
-  | { readonly kind: 'compareAndDelete'; readonly previous: Previous };
+  | { readonly kind: 'compareAndDelete'; readonly previous: Precondition };
 
 /**
  * The precondition of a compare. `modifiedIndex` must come from a response in the same history,
  * since a client has no other way to know it.
  */
-export type Previous = { readonly value?: string; readonly modifiedIndex?: number };
+export type Precondition = { readonly value?: string; readonly modifiedIndex?: number };
 
 /** The outcome of a request, as far as the client knows. */
 export type Outcome =
@@ -91,7 +91,7 @@ export type Mark = {
  * One client's entry in the queue of a v3 lock: its own key, attached to a lease. The oldest key
  * holds the lock, and the client's guarded writes only succeed while that key exists.
  */
-export type Hold = {
+export type LockHold = {
   readonly client: number;
   /** The lock's name. All keys with this prefix are in its queue. */
   readonly lock: string;
@@ -142,16 +142,20 @@ export type Watcher = {
    * 401). It had seen everything up to `after`, and resumed at `next`. A v3 watcher then reads the
    * missing revision, and `isKept` is true if that still exists.
    */
-  readonly cleared?: readonly Cleared[];
+  readonly cleared?: readonly IndexCleared[];
 };
 
-export type Cleared = { readonly after: number; readonly next: number; readonly isKept?: boolean };
+export type IndexCleared = {
+  readonly after: number;
+  readonly next: number;
+  readonly isKept?: boolean;
+};
 
 export type History = {
   readonly operations: readonly Operation[];
   readonly marks: readonly Mark[];
   /** From clients that took locks. */
-  readonly holds?: readonly Hold[];
+  readonly holds?: readonly LockHold[];
   /** Watches of the v3 API. */
   readonly watchers?: readonly Watcher[];
 };

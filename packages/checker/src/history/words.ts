@@ -1,8 +1,8 @@
 // Formats operations and versions for violation messages and the HTML timeline.
-import type { Action, Operation, Outcome, Previous, Version } from './history.js';
+import type { Action, Operation, Outcome, Precondition, Version } from './history.js';
 
 /** Returns a description such as `client 3 set "b" and got index 9`. */
-export function describe(operation: Operation): string {
+export function describeOperation(operation: Operation): string {
   return `client ${operation.client} ${describeAction(operation)} and ${describeOutcome(operation)}`;
 }
 
@@ -35,7 +35,7 @@ export function describeOutcome(operation: Operation): string {
   switch (outcome.kind) {
     case 'ok': {
       if (action.kind === 'get') return `got ${describeVersion(outcome.node)}`;
-      const index = madeIndex(operation);
+      const index = writtenIndex(operation);
       return index === 0 ? 'succeeded' : `got index ${index}`;
     }
     case 'refused': {
@@ -60,13 +60,13 @@ export function describeVersion(version: Version | undefined): string {
 }
 
 /** The index that a successful write's response reported for that write, or 0 if there is none. */
-export function madeIndex({ action, outcome }: Operation): number {
+export function writtenIndex({ action, outcome }: Operation): number {
   if (action.kind === 'get' || outcome.kind !== 'ok') return 0;
   return (outcome.node?.modifiedIndex ?? 0) || (outcome.index ?? 0);
 }
 
 /** The highest index that the response proves to exist, or 0 if there is none. */
-export function toldIndex({ outcome }: Operation): number {
+export function observedIndex({ outcome }: Operation): number {
   if (outcome.kind === 'refused') return outcome.index ?? 0;
   if (outcome.kind !== 'ok') return 0;
   return Math.max(outcome.node?.modifiedIndex ?? 0, outcome.index ?? 0);
@@ -78,7 +78,7 @@ const rejectionMessages = {
   'compare-failed': 'compare failed',
 } as const;
 
-function describePrevious(previous: Previous): string {
+function describePrevious(previous: Precondition): string {
   const { value, modifiedIndex } = previous;
   const parts = [
     ...(value === undefined ? [] : [quote(value)]),
@@ -93,7 +93,7 @@ function quote(value: string): string {
 }
 
 /** A short label for a timeline bar, such as `set "b" · 9` or `read · absent`. The number is the index. */
-export function labelOf({ action, outcome }: Operation): string {
+export function formatLabel({ action, outcome }: Operation): string {
   return `${shortAction(action)} · ${shortOutcome(action, outcome)}`;
 }
 
@@ -131,7 +131,7 @@ function shortOutcome(action: Action, outcome: Outcome): string {
     : `${quoteShort(node.value)} ${node.modifiedIndex}`;
 }
 
-function shortPrevious({ value, modifiedIndex }: Previous): string {
+function shortPrevious({ value, modifiedIndex }: Precondition): string {
   return value === undefined ? `${modifiedIndex ?? 0}` : quoteShort(value);
 }
 

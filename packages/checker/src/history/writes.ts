@@ -1,7 +1,7 @@
 // Analyzes acknowledged writes: which ones the final state contradicts, how long no write
 // succeeded, and which changes watchers must have seen.
 import type { Change, History, Mark, Operation, Version } from './history.js';
-import { madeIndex } from './words.js';
+import { writtenIndex } from './words.js';
 
 /**
  * Returns the acknowledged writes that are missing from `final`, the state after the run. A write
@@ -22,7 +22,7 @@ export function lostWrites(
   return history.operations.filter((operation) => {
     const { key, action, outcome } = operation;
     if (action.kind === 'get' || outcome.kind !== 'ok') return false;
-    const index = madeIndex(operation);
+    const index = writtenIndex(operation);
     const finalVersion = final.get(key);
     if (finalVersion === undefined)
       return outcome.node !== undefined && index > (lastDeleteIndex.get(key) ?? 0);
@@ -49,7 +49,7 @@ export function writeGaps(history: History, count = 10): readonly WriteGap[] {
   const attempts = history.operations
     .filter(({ action }) => action.kind !== 'get')
     .map(({ invokedAt, returnedAt = invokedAt, outcome }) => {
-      return { from: invokedAt, to: returnedAt, isDone: outcome.kind === 'ok' };
+      return { from: invokedAt, to: returnedAt, isAcknowledged: outcome.kind === 'ok' };
     })
     .sort((a, b) => b.to - a.to);
   const gaps: { from: number; to: number }[] = [];
@@ -58,7 +58,7 @@ export function writeGaps(history: History, count = 10): readonly WriteGap[] {
   let earliestInvocation = Infinity;
   let to: number | undefined = attempts[0]?.to;
   for (const attempt of attempts) {
-    if (attempt.isDone) {
+    if (attempt.isAcknowledged) {
       if (to !== undefined && earliestInvocation < Infinity)
         gaps.push({ from: Math.max(attempt.to, earliestInvocation), to });
       to = attempt.to;
@@ -84,9 +84,9 @@ function findOverlappingFault(marks: readonly Mark[], from: number, to: number):
 }
 
 /** Returns the changes made by acknowledged writes. A watcher of the key must have seen each of them. */
-export function changesOf(history: History): readonly Change[] {
+export function acknowledgedChanges(history: History): readonly Change[] {
   return history.operations.flatMap((operation) => {
-    const index = madeIndex(operation);
+    const index = writtenIndex(operation);
     const { key, outcome } = operation;
     if (index === 0 || outcome.kind !== 'ok') return [];
     return [{ index, key, value: outcome.node?.value }];

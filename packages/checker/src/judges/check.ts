@@ -3,9 +3,9 @@
 import type { History, Operation, Version } from '../history/history.js';
 import { versionAfter } from '../history/words.js';
 import { compile, type Committed, type CompileOptions, type Contradiction } from './compile.js';
-import { byCall, explain, tooOld, versionOf } from './explain.js';
+import { sortByInvocation, explain, describeStaleIndex, stateToVersion } from './explain.js';
 import { findOutOfOrder } from './index-order.js';
-import { floorsOf, judgePlainRead } from './plain-reads.js';
+import { computeReadFloors, checkNonQuorumRead } from './plain-reads.js';
 import { search } from './search.js';
 
 export type CheckOptions = {
@@ -56,16 +56,16 @@ export function checkHistory(history: History, options: CheckOptions = {}): Verd
   const { operations } = history;
   const outOfOrder = findOutOfOrder(operations);
   if (outOfOrder !== undefined) {
-    const { known: earlier, late: stale } = outOfOrder;
+    const { earlier, stale } = outOfOrder;
     for (const key of new Set([earlier.key, stale.key])) {
       const keyOperations = operations.filter((operation) => operation.key === key);
-      const verdict = checkKey(key, byCall(keyOperations), new Map(), options);
+      const verdict = checkKey(key, sortByInvocation(keyOperations), new Map(), options);
       if (typeof verdict !== 'number' && verdict.kind === 'violation') return verdict;
     }
-    return createViolation(tooOld(stale, earlier), [earlier, stale], stale);
+    return createViolation(describeStaleIndex(stale, earlier), [earlier, stale], stale);
   }
   const operationsByKey = groupByKey(operations);
-  const floors = floorsOf(operations);
+  const floors = computeReadFloors(operations);
   let steps = 0;
   for (const [key, keyOperations] of operationsByKey) {
     const verdict = checkKey(key, keyOperations, floors, options);
@@ -105,13 +105,13 @@ function checkKey(
     return {
       ...createViolation(reason, subset, impossible),
       order,
-      before: versionOf(result.state),
+      before: stateToVersion(result.state),
     };
   }
   if (floors.size === 0) return result.steps;
   for (const read of operations) {
     const floor = floors.get(read);
-    const reason = floor === undefined ? undefined : judgePlainRead(read, floor, problem);
+    const reason = floor === undefined ? undefined : checkNonQuorumRead(read, floor, problem);
     if (reason !== undefined) return createViolation(reason, [read], read);
   }
   return result.steps;
@@ -132,7 +132,7 @@ function explainContradiction(
   if (problemWithoutImpossible.kind === 'contradiction') return violation;
   const { order: steps } = search(problemWithoutImpossible, 1_000_000);
   const end = steps.findIndex(
-    ({ call: start }) => start > (impossible.returnedAt ?? impossible.invokedAt),
+    ({ start }) => start > (impossible.returnedAt ?? impossible.invokedAt),
   );
   const order = steps.slice(0, end < 0 ? undefined : end).map((step) => step.operation);
   return { ...violation, order, before: lastVersion(order) };
@@ -168,7 +168,7 @@ function groupByKey(operations: readonly Operation[]): Map<string, Operation[]> 
   }
   if (!isSorted) {
     for (const [key, keyOperations] of operationsByKey)
-      operationsByKey.set(key, byCall(keyOperations));
+      operationsByKey.set(key, sortByInvocation(keyOperations));
   }
   return operationsByKey;
 }

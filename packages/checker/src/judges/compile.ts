@@ -2,8 +2,8 @@
 // observed versions, and the write that created each version. The store's indexes fix most of the
 // order here, before any search.
 import type { Action, Operation, Outcome, Version } from '../history/history.js';
-import { Step, type Alike, type Seen } from './step.js';
-import { groupAlike, placeByValue } from './unplaced.js';
+import { Step, type WriteGroup, type ObservedVersion } from './step.js';
+import { groupEquivalentWrites, assignWritersByValue } from './unplaced.js';
 
 /**
  * Looks up a write in the members' logs after the run. Returns its index, 'never' if it will never
@@ -19,12 +19,12 @@ export type CompileOptions = {
    * If set, only these operations are checked. Of the others, reads are ignored and writes may take
    * effect at any time.
    */
-  readonly judged?: ReadonlySet<Operation> | undefined;
+  readonly checked?: ReadonlySet<Operation> | undefined;
   /**
    * True if `operations` is only a subset of those on the key. The omitted ones may have written
    * any observed version, so only indexes are checked.
    */
-  readonly part?: boolean | undefined;
+  readonly isSubset?: boolean | undefined;
 };
 
 /** The input of the search. */
@@ -33,11 +33,11 @@ export type Problem = {
   /** The steps of completed operations, in invocation order. */
   readonly steps: readonly Step[];
   /** The observed versions, sorted by index. */
-  readonly seen: readonly Seen[];
+  readonly versions: readonly ObservedVersion[];
   /** Whether any completed write has an unknown index. */
-  readonly loose: boolean;
+  readonly hasUnindexedWrites: boolean;
   /** Writes with an unknown outcome and an unknown index. They may take effect at any time, or never. */
-  readonly open: readonly Alike[];
+  readonly unknownWriteGroups: readonly WriteGroup[];
   readonly initial: Version | undefined;
 };
 
@@ -60,7 +60,7 @@ export function compile(
 
 class Compiler {
   readonly #options: CompileOptions;
-  readonly #versions = new Map<number, Seen>();
+  readonly #versions = new Map<number, ObservedVersion>();
   readonly #steps: Step[] = [];
   readonly #unindexedWrites: Step[] = [];
   #contradiction: Contradiction | undefined;
@@ -73,7 +73,7 @@ class Compiler {
 
   add(operation: Operation): void {
     const { outcome, action } = operation;
-    const isAssumed = this.#options.judged?.has(operation) === false;
+    const isAssumed = this.#options.checked?.has(operation) === false;
     if (outcome.kind === 'not-taken') return;
     if (outcome.kind === 'unknown') {
       if (action.kind !== 'get') this.#addUnknownWrite(operation, action, isAssumed);
@@ -97,16 +97,16 @@ class Compiler {
     const versions = [...this.#versions.values()];
     if (!isSorted(versions)) versions.sort((a, b) => a.index - b.index);
     if (initial !== undefined && versions[0]?.index === initial.modifiedIndex) versions.shift();
-    if (this.#options.part === true) return createSubsetProblem(this.#steps, versions);
-    const unindexedWrites = placeByValue(this.#unindexedWrites, versions);
+    if (this.#options.isSubset === true) return createSubsetProblem(this.#steps, versions);
+    const unindexedWrites = assignWritersByValue(this.#unindexedWrites, versions);
     if (!Array.isArray(unindexedWrites)) return unwrittenVersionContradiction(unindexedWrites);
     const steps = assignPositions(this.#steps);
     return {
       kind: 'problem',
       steps,
-      seen: versions,
-      loose: unindexedWrites.some((step) => step.end !== Infinity),
-      open: groupAlike(unindexedWrites, steps, versions),
+      versions,
+      hasUnindexedWrites: unindexedWrites.some((step) => step.end !== Infinity),
+      unknownWriteGroups: groupEquivalentWrites(unindexedWrites, steps, versions),
       initial,
     };
   }
@@ -124,16 +124,16 @@ class Compiler {
   #constrainRead(step: Step, quorum: boolean, outcome: OkOutcome): void {
     const { node } = outcome;
     if (node === undefined) {
-      step.presence = 'absent';
+      step.expectedPresence = 'absent';
     } else if (node.modifiedIndex === 0) {
-      step.presence = 'present';
-      step.value = node.value;
+      step.expectedPresence = 'present';
+      step.expectedValue = node.value;
     } else {
       this.#observe(node, step.operation);
-      if (quorum) step.index = node.modifiedIndex;
-      else step.reached = node.modifiedIndex;
+      if (quorum) step.expectedIndex = node.modifiedIndex;
+      else step.staleReadIndex = node.modifiedIndex;
     }
-    if (quorum) step.judgedAt = outcome.index ?? 0;
+    if (quorum) step.storeIndex = outcome.index ?? 0;
   }
 
   /** Returns true if the write is only assumed, and so needs no step in the search. */
@@ -150,12 +150,16 @@ class Compiler {
       );
     }
     if (isAssumed) {
-      step.call = -Infinity;
+      step.start = -Infinity;
       step.end = Infinity;
     } else {
       constrainByAction(step, action);
-      if (step.index !== 0) {
-        const compared = { value: step.value, modifiedIndex: step.index, createdIndex: 0 };
+      if (step.expectedIndex !== 0) {
+        const compared = {
+          value: step.expectedValue,
+          modifiedIndex: step.expectedIndex,
+          createdIndex: 0,
+        };
         this.#observe(compared, step.operation);
       }
       if (previous !== undefined) this.#constrainPrevious(step, previous);
@@ -167,20 +171,20 @@ class Compiler {
   }
 
   #constrainPrevious(step: Step, previous: Version): void {
-    step.presence = 'present';
+    step.expectedPresence = 'present';
     if (previous.modifiedIndex === 0) {
-      step.value ??= previous.value;
+      step.expectedValue ??= previous.value;
       return;
     }
     this.#observe(previous, step.operation);
-    if (step.index !== 0 && step.index !== previous.modifiedIndex) {
+    if (step.expectedIndex !== 0 && step.expectedIndex !== previous.modifiedIndex) {
       this.#reportContradiction(
-        `the compare with index ${step.index} succeeded, but the response reports ` +
+        `the compare with index ${step.expectedIndex} succeeded, but the response reports ` +
           `index ${previous.modifiedIndex} as the previous index`,
         [step.operation],
       );
     }
-    step.index = previous.modifiedIndex;
+    step.expectedIndex = previous.modifiedIndex;
   }
 
   /** Records that `step` wrote the version with this `index`. */
@@ -208,19 +212,19 @@ class Compiler {
         [step.operation],
       );
     }
-    if (version.maker !== undefined || version.given) {
-      const otherWrite = version.maker?.operation ?? version.witness;
+    if (version.writer !== undefined || version.isAssumed) {
+      const otherWrite = version.writer?.operation ?? version.observer;
       this.#reportContradiction(`two writes both returned index ${index}`, [
         ...(otherWrite === undefined ? [] : [otherWrite]),
         step.operation,
       ]);
     }
-    step.placed = true;
-    if (isAssumed) version.given = true;
-    else version.maker = step;
+    step.isIndexed = true;
+    if (isAssumed) version.isAssumed = true;
+    else version.writer = step;
   }
 
-  #observe(observed: Observation, observer: Operation | undefined): Seen {
+  #observe(observed: Observation, observer: Operation | undefined): ObservedVersion {
     const { modifiedIndex: index, createdIndex, value } = observed;
     const existing = this.#versions.get(index);
     const initialIndex = this.#options.initial?.modifiedIndex ?? 0;
@@ -246,27 +250,31 @@ class Compiler {
     return version;
   }
 
-  #observeDeletion(index: number, observer: Operation): Seen {
+  #observeDeletion(index: number, observer: Operation): ObservedVersion {
     const existing = this.#versions.get(index);
     if (existing === undefined) {
       const version = createVersion(index, 0, undefined, observer);
-      version.removed = true;
+      version.isDeletion = true;
       this.#versions.set(index, version);
       return version;
     }
-    if (!existing.removed) {
+    if (!existing.isDeletion) {
       this.#reportContradiction(
         `index ${index} was returned for both a deletion and a value`,
-        definedOperations(existing.witness, observer),
+        definedOperations(existing.observer, observer),
       );
     }
     return existing;
   }
 
-  #checkConsistent(existing: Seen, observed: Observation, observer: Operation | undefined): void {
+  #checkConsistent(
+    existing: ObservedVersion,
+    observed: Observation,
+    observer: Operation | undefined,
+  ): void {
     const { modifiedIndex: index, createdIndex, value } = observed;
-    const operations = definedOperations(existing.witness, observer);
-    if (existing.removed) {
+    const operations = definedOperations(existing.observer, observer);
+    if (existing.isDeletion) {
       this.#reportContradiction(
         `index ${index} was returned for both a deletion and a value`,
         operations,
@@ -302,15 +310,15 @@ function createVersion(
   createdIndex: number,
   value: string | undefined,
   observer: Operation | undefined,
-): Seen {
+): ObservedVersion {
   return {
     index,
     createdIndex,
     value,
-    removed: false,
-    maker: undefined,
-    given: false,
-    witness: observer,
+    isDeletion: false,
+    writer: undefined,
+    isAssumed: false,
+    observer,
   };
 }
 
@@ -321,7 +329,7 @@ function definedOperations(
   return [first, second].filter((operation) => operation !== undefined);
 }
 
-function isSorted(versions: readonly Seen[]): boolean {
+function isSorted(versions: readonly ObservedVersion[]): boolean {
   let lastIndex = 0;
   for (const { index } of versions) {
     if (index < lastIndex) return false;
@@ -342,50 +350,53 @@ function setEffect(step: Step, action: Write): void {
 /** Records the state that the key must have for `action` to succeed. */
 function constrainByAction(step: Step, action: Write): void {
   if (action.kind === 'set') return;
-  step.presence = action.kind === 'create' ? 'absent' : 'present';
+  step.expectedPresence = action.kind === 'create' ? 'absent' : 'present';
   if (action.kind === 'compareAndSwap' || action.kind === 'compareAndDelete') {
-    step.value = action.previous.value;
-    step.index = action.previous.modifiedIndex ?? 0;
+    step.expectedValue = action.previous.value;
+    step.expectedIndex = action.previous.modifiedIndex ?? 0;
   }
 }
 
 function constrainByRejection(step: Step, action: Action, outcome: RejectedOutcome): void {
-  step.presence = outcome.reason === 'not-found' ? 'absent' : 'present';
-  step.judgedAt = outcome.index ?? 0;
-  if (outcome.reason === 'compare-failed' && 'previous' in action) step.unlike = action.previous;
+  step.expectedPresence = outcome.reason === 'not-found' ? 'absent' : 'present';
+  step.storeIndex = outcome.index ?? 0;
+  if (outcome.reason === 'compare-failed' && 'previous' in action)
+    step.failedCompare = action.previous;
 }
 
 function assignPositions(steps: Step[]): Step[] {
-  steps.forEach((step, position) => (step.place = position));
+  steps.forEach((step, position) => (step.position = position));
   return steps;
 }
 
 /** Builds a problem that checks only the order of indexes. */
-function createSubsetProblem(allSteps: readonly Step[], versions: Seen[]): Problem {
+function createSubsetProblem(allSteps: readonly Step[], versions: ObservedVersion[]): Problem {
   const steps = allSteps.filter((step) =>
-    step.effect === 'none' ? step.index + step.judgedAt + step.reached > 0 : step.placed,
+    step.effect === 'none'
+      ? step.expectedIndex + step.storeIndex + step.staleReadIndex > 0
+      : step.isIndexed,
   );
   for (const step of steps) {
-    step.presence = 'any';
-    step.value = undefined;
-    step.unlike = undefined;
+    step.expectedPresence = 'any';
+    step.expectedValue = undefined;
+    step.failedCompare = undefined;
   }
-  for (const version of versions) version.given = version.maker === undefined;
+  for (const version of versions) version.isAssumed = version.writer === undefined;
   return {
     kind: 'problem',
     steps: assignPositions(steps),
-    seen: versions,
-    loose: false,
-    open: [],
+    versions,
+    hasUnindexedWrites: false,
+    unknownWriteGroups: [],
     initial: undefined,
   };
 }
 
-function unwrittenVersionContradiction(version: Seen): Contradiction {
+function unwrittenVersionContradiction(version: ObservedVersion): Contradiction {
   const value = version.value === undefined ? 'something' : JSON.stringify(version.value);
   return {
     kind: 'contradiction',
     reason: `${value} was seen with index ${version.index}, but no client wrote it`,
-    operations: version.witness === undefined ? [] : [version.witness],
+    operations: version.observer === undefined ? [] : [version.observer],
   };
 }

@@ -2,9 +2,14 @@
 // The rest of the history is only background: its writes may take effect at any time, and its reads
 // are ignored.
 import type { Operation, Version } from '../history/history.js';
-import { describe, describeVersion, madeIndex, toldIndex } from '../history/words.js';
+import {
+  describeOperation,
+  describeVersion,
+  writtenIndex,
+  observedIndex,
+} from '../history/words.js';
 import { compile, type CompileOptions, type Problem } from './compile.js';
-import { search, type Found } from './search.js';
+import { search, type SearchResult } from './search.js';
 import type { State } from './step.js';
 
 export type Explanation = {
@@ -18,22 +23,22 @@ export type Explanation = {
 /** Explains why the search over all operations on a key, whose outcome is `result`, found no valid order. */
 export function explain(
   operations: readonly Operation[],
-  result: Found,
+  result: SearchResult,
   options: CompileOptions,
 ): Explanation {
   const order = result.order.map((step) => step.operation);
   const linearized = new Set(order);
-  const blockedEnd = result.stuck.end;
-  const index = result.stuck.index + result.stuck.reached;
+  const blockedEnd = result.blockedStep.end;
+  const index = result.blockedStep.expectedIndex + result.blockedStep.staleReadIndex;
   // Include the write that the blocked operation observed, even if it was invoked later.
   const isObservedWrite = (operation: Operation): boolean =>
-    index > 0 && madeIndex(operation) === index;
+    index > 0 && writtenIndex(operation) === index;
   const invoked = operations.filter((operation) => {
     return operation.invokedAt <= blockedEnd || isObservedWrite(operation);
   });
   const remaining = invoked.filter((operation) => !linearized.has(operation));
   const compileSubset = (subset: readonly Operation[]): Problem | undefined =>
-    asProblem(compile(byCall(subset), { part: true }));
+    asProblem(compile(sortByInvocation(subset), { isSubset: true }));
   for (let size = 16; ; size *= 16) {
     const nearby = [...order.slice(-size), ...remaining];
     if (!isLinearizable(compileSubset(nearby)))
@@ -41,7 +46,7 @@ export function explain(
     if (size > order.length) break;
   }
   const compileInContext = (subset: readonly Operation[]): Problem | undefined =>
-    asProblem(compile(invoked, { ...options, judged: new Set(subset) }));
+    asProblem(compile(invoked, { ...options, checked: new Set(subset) }));
   // Exclude operations that returned later, because their responses may depend on operations
   // invoked later.
   const candidates = invoked.filter((operation) => {
@@ -88,13 +93,13 @@ function asProblem(compiled: ReturnType<typeof compile>): Problem | undefined {
 function buildExplanation(
   subset: readonly Operation[],
   compileCandidate: CompileSubset,
-  fullResult: Found,
+  fullResult: SearchResult,
 ): Explanation {
-  const problem = compileCandidate(byCall(subset));
+  const problem = compileCandidate(sortByInvocation(subset));
   const subsetResult = problem === undefined ? fullResult : search(problem, 100_000);
   const result = subsetResult.kind === 'none' ? subsetResult : fullResult;
-  const impossible = result.stuck.operation;
-  const operations = byCall([...new Set([...subset, impossible])]);
+  const impossible = result.blockedStep.operation;
+  const operations = sortByInvocation([...new Set([...subset, impossible])]);
   return {
     reason: formatReason(operations, impossible, result.state),
     operations,
@@ -110,8 +115,8 @@ function formatReason(
   const [first, second] = operations;
   if (operations.length === 2 && first !== undefined && second !== undefined) {
     const gap = second.invokedAt - (first.returnedAt ?? Infinity);
-    if (gap > 0 && toldIndex(second) > 0 && toldIndex(second) < toldIndex(first)) {
-      return tooOld(second, first);
+    if (gap > 0 && observedIndex(second) > 0 && observedIndex(second) < observedIndex(first)) {
+      return describeStaleIndex(second, first);
     }
   }
   const returnedIndex =
@@ -120,29 +125,29 @@ function formatReason(
     impossible.action.kind === 'get' &&
     returnedIndex !== undefined &&
     returnedIndex > 0 &&
-    returnedIndex < state.last
+    returnedIndex < state.lastIndex
   ) {
-    return `${describe(impossible)}, but index ${state.last} had already overwritten that value`;
+    return `${describeOperation(impossible)}, but index ${state.lastIndex} had already overwritten that value`;
   }
-  return `${describe(impossible)}, but the key was ${describeVersion(versionOf(state))} at that point`;
+  return `${describeOperation(impossible)}, but the key was ${describeVersion(stateToVersion(state))} at that point`;
 }
 
 /** Describes `stale`, which was invoked after `earlier` returned, but reported a lower index. */
-export function tooOld(stale: Operation, earlier: Operation): string {
+export function describeStaleIndex(stale: Operation, earlier: Operation): string {
   const gap = (stale.invokedAt - (earlier.returnedAt ?? 0)).toFixed(1);
   const keySuffix = earlier.key === stale.key ? '' : ` on ${earlier.key}`;
   const returnedIndex =
     earlier.outcome.kind === 'ok' ? (earlier.outcome.node?.modifiedIndex ?? 0) : 0;
-  const index = toldIndex(earlier);
+  const index = observedIndex(earlier);
   const storeIndexSuffix =
-    returnedIndex > toldIndex(stale) || returnedIndex === index
+    returnedIndex > observedIndex(stale) || returnedIndex === index
       ? ''
       : `, when the store was at index ${index}`;
-  return `${describe(stale)}, ${gap} ms after ${describe(earlier)}${keySuffix}${storeIndexSuffix}`;
+  return `${describeOperation(stale)}, ${gap} ms after ${describeOperation(earlier)}${keySuffix}${storeIndexSuffix}`;
 }
 
 /** Converts a search state to a `Version` for display. */
-export function versionOf(state: State): Version | undefined {
+export function stateToVersion(state: State): Version | undefined {
   if (!state.present) return undefined;
   const { value = '?', index, createdIndex } = state;
   return {
@@ -152,6 +157,6 @@ export function versionOf(state: State): Version | undefined {
   };
 }
 
-export function byCall(operations: readonly Operation[]): Operation[] {
+export function sortByInvocation(operations: readonly Operation[]): Operation[] {
   return [...operations].sort((a, b) => a.invokedAt - b.invokedAt);
 }

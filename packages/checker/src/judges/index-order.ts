@@ -2,9 +2,9 @@
 // operation invoked after another has returned cannot report a lower index. This takes one pass and
 // no search.
 import type { Operation } from '../history/history.js';
-import { toldIndex } from '../history/words.js';
+import { observedIndex } from '../history/words.js';
 
-export type OutOfOrder = { readonly known: Operation; readonly late: Operation };
+export type OutOfOrder = { readonly earlier: Operation; readonly stale: Operation };
 
 /** Finds the first operation that reported an older index than an operation that returned before it was invoked. */
 export function findOutOfOrder(operations: readonly Operation[]): OutOfOrder | undefined {
@@ -17,7 +17,7 @@ export function findOutOfOrder(operations: readonly Operation[]): OutOfOrder | u
     for (; returnedCount < byReturn.length; returnedCount += 1) {
       const operation = byReturn[returnedCount] as Operation;
       if (returnTime(operation) >= candidate.invokedAt) break;
-      const index = toldIndex(operation);
+      const index = observedIndex(operation);
       if (index > newestIndex) {
         newestIndex = index;
         earlier = operation;
@@ -25,8 +25,7 @@ export function findOutOfOrder(operations: readonly Operation[]): OutOfOrder | u
     }
     const index = evaluationIndex(candidate);
     if (earlier === undefined || index === 0 || index > newestIndex) continue;
-    if (index < newestIndex || isAcknowledgedWrite(candidate))
-      return { known: earlier, late: candidate };
+    if (index < newestIndex || isAcknowledgedWrite(candidate)) return { earlier, stale: candidate };
   }
   return undefined;
 }
@@ -36,7 +35,7 @@ function evaluationIndex(operation: Operation): number {
   const { action, outcome } = operation;
   if (action.kind === 'get' && !action.quorum) return 0;
   if (action.kind === 'get' && outcome.kind === 'ok') return outcome.index ?? 0;
-  return toldIndex(operation);
+  return observedIndex(operation);
 }
 
 function isAcknowledgedWrite({ action, outcome }: Operation): boolean {

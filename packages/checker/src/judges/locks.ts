@@ -2,7 +2,7 @@
 // that they hold a lock, because a client's clock cannot tell it that its lease has expired on the
 // server. What counts is the order of revisions, by which the store accepts or rejects guarded
 // writes.
-import type { History, Hold, Mark } from '../history/history.js';
+import type { History, LockHold, Mark } from '../history/history.js';
 
 export type LockVerdict =
   | { readonly kind: 'exclusive'; readonly locks: number; readonly holds: number }
@@ -22,7 +22,7 @@ const graceMs = 10_000;
 
 /** `marks` show when the cluster was healthy. A lease only has to expire on time during those periods. */
 export function checkLocks({ holds = [], marks }: Pick<History, 'holds' | 'marks'>): LockVerdict {
-  const queuesByLock = new Map<string, Hold[]>();
+  const queuesByLock = new Map<string, LockHold[]>();
   for (const hold of holds) {
     const reason = checkHold(hold, marks);
     if (reason !== undefined) return createViolation(hold, reason);
@@ -39,8 +39,8 @@ export function checkLocks({ holds = [], marks }: Pick<History, 'holds' | 'marks
 }
 
 /** Once a client holds the lock, the store must accept no guarded write from a client with an older key. */
-function checkQueue(queue: readonly Hold[]): LockVerdict | undefined {
-  let previousWriter: Hold | undefined;
+function checkQueue(queue: readonly LockHold[]): LockVerdict | undefined {
+  let previousWriter: LockHold | undefined;
   for (const hold of [...queue].sort((a, b) => a.createRevision - b.createRevision)) {
     const { heldFrom = Infinity, client } = hold;
     const { lastWrite = 0 } = previousWriter ?? {};
@@ -53,7 +53,7 @@ function checkQueue(queue: readonly Hold[]): LockVerdict | undefined {
   return undefined;
 }
 
-function checkHold(hold: Hold, marks: readonly Mark[]): string | undefined {
+function checkHold(hold: LockHold, marks: readonly Mark[]): string | undefined {
   const { ttl, lastWrite = 0, goneFrom = Infinity, renewedAt, leftAt, seenAt, goneAt } = hold;
   if (lastWrite > goneFrom) {
     return `wrote at revision ${lastWrite}, but its lock key was already deleted at revision ${goneFrom}`;
@@ -79,6 +79,6 @@ function findLastDisturbance(from: number, to: number, marks: readonly Mark[]): 
   }, from);
 }
 
-function createViolation({ lock, client }: Hold, reason: string): LockVerdict {
+function createViolation({ lock, client }: LockHold, reason: string): LockVerdict {
   return { kind: 'violation', lock, client, reason: `client ${client} ${reason}` };
 }

@@ -3,15 +3,17 @@
 // overwritten at an index that the same member reported to the same client. `search.ts` checks that
 // the read did not return a future state.
 import type { Operation } from '../history/history.js';
-import { describe, toldIndex } from '../history/words.js';
+import { describeOperation, observedIndex } from '../history/words.js';
 import type { Problem } from './compile.js';
-import type { Seen, Step } from './step.js';
+import type { ObservedVersion, Step } from './step.js';
 
 /**
  * Returns the lower bound for each non-quorum read: the highest index that its member had already
  * reported to its client.
  */
-export function floorsOf(operations: readonly Operation[]): ReadonlyMap<Operation, number> {
+export function computeReadFloors(
+  operations: readonly Operation[],
+): ReadonlyMap<Operation, number> {
   const floors = new Map<Operation, number>();
   if (!operations.some(isNonQuorumRead)) return floors;
   const highestIndexByConnection = new Map<string, number>();
@@ -19,7 +21,7 @@ export function floorsOf(operations: readonly Operation[]): ReadonlyMap<Operatio
     const connection = `${operation.client} ${operation.node ?? ''}`;
     const floor = highestIndexByConnection.get(connection) ?? 0;
     if (isNonQuorumRead(operation)) floors.set(operation, floor);
-    highestIndexByConnection.set(connection, Math.max(floor, toldIndex(operation)));
+    highestIndexByConnection.set(connection, Math.max(floor, observedIndex(operation)));
   }
   return floors;
 }
@@ -28,24 +30,24 @@ export function floorsOf(operations: readonly Operation[]): ReadonlyMap<Operatio
  * Returns the reason why `read` is impossible, or undefined if it is valid. `problem` is the
  * compiled problem for its key.
  */
-export function judgePlainRead(
+export function checkNonQuorumRead(
   read: Operation,
   floor: number,
   problem: Problem,
 ): string | undefined {
   const { outcome } = read;
-  const { seen: versions } = problem;
+  const { versions } = problem;
   if (outcome.kind !== 'ok' && outcome.kind !== 'refused') return undefined;
   const { index = 0 } = outcome;
   if (index > 0 && index < floor) {
-    return `${describe(read)}, although the same member had already returned index ${floor} to this client`;
+    return `${describeOperation(read)}, although the same member had already returned index ${floor} to this client`;
   }
   const returnedIndex = outcome.kind === 'ok' ? (outcome.node?.modifiedIndex ?? 0) : 0;
   if (returnedIndex === 0) return checkAbsence(read, Math.max(floor, index), index > 0, problem);
   const nextVersion = versions[countUpTo(versions, returnedIndex)];
   if (nextVersion === undefined || nextVersion.index > Math.max(floor, index)) return undefined;
   return (
-    `${describe(read)}, which index ${nextVersion.index} had overwritten, ` +
+    `${describeOperation(read)}, which index ${nextVersion.index} had overwritten, ` +
     `although the same member had returned index ${Math.max(floor, index)} to this client`
   );
 }
@@ -58,15 +60,15 @@ function checkAbsence(
   read: Operation,
   memberIndex: number,
   isExact: boolean,
-  { seen: versions, steps, open: unknownWriteGroups }: Problem,
+  { versions, steps, unknownWriteGroups }: Problem,
 ): string | undefined {
   const newest = versions[countUpTo(versions, memberIndex) - 1];
-  if (newest === undefined || newest.removed) return undefined;
-  if (!isExact && versions.some((version) => version.index > memberIndex && version.removed))
+  if (newest === undefined || newest.isDeletion) return undefined;
+  if (!isExact && versions.some((version) => version.index > memberIndex && version.isDeletion))
     return undefined;
   // A delete with an unknown index may have come after that write.
-  const writeStart = newest.maker?.call ?? -Infinity;
-  const mayBeLaterDelete = ({ effect, placed: isIndexed, end }: Step): boolean =>
+  const writeStart = newest.writer?.start ?? -Infinity;
+  const mayBeLaterDelete = ({ effect, isIndexed, end }: Step): boolean =>
     effect === 'remove' && !isIndexed && end >= writeStart;
   if (
     steps.some(mayBeLaterDelete) ||
@@ -74,7 +76,7 @@ function checkAbsence(
   )
     return undefined;
   return (
-    `${describe(read)}, although the key was set at index ${newest.index} ` +
+    `${describeOperation(read)}, although the key was set at index ${newest.index} ` +
     `and the member had reached index ${memberIndex}`
   );
 }
@@ -83,7 +85,7 @@ function checkAbsence(
  * Counts the versions whose index is at most `index`. It uses binary search, because it runs for
  * every non-quorum read.
  */
-function countUpTo(versions: readonly Seen[], index: number): number {
+function countUpTo(versions: readonly ObservedVersion[], index: number): number {
   let [low, high] = [0, versions.length];
   while (low < high) {
     const middle = (low + high) >> 1;

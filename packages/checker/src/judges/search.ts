@@ -9,10 +9,18 @@
 // is only tried where it enables a step that is otherwise impossible. This loses nothing, because
 // any valid order can be reduced to one in which that holds for every such write.
 import type { Problem } from './compile.js';
-import { fits, isTooLate, Step, unseen, type Alike, type Seen, type State } from './step.js';
-import { canMake } from './unplaced.js';
+import {
+  canApply,
+  isTooLate,
+  Step,
+  unobservedIndex,
+  type WriteGroup,
+  type ObservedVersion,
+  type State,
+} from './step.js';
+import { canWriteVersion } from './unplaced.js';
 
-export type Found = {
+export type SearchResult = {
   /** 'order' if a valid order exists, 'none' if not, and 'unknown' if the step limit was reached. */
   readonly kind: 'order' | 'none' | 'unknown';
   readonly steps: number;
@@ -24,29 +32,29 @@ export type Found = {
   /** The key's state after `order`. */
   readonly state: State;
   /** If no order exists, the step that had to come next but could not. */
-  readonly stuck: Step;
+  readonly blockedStep: Step;
 };
 
-export function search(problem: Problem, stepsMax: number): Found {
+export function search(problem: Problem, stepsMax: number): SearchResult {
   return new Search(problem, stepsMax).run();
 }
 
 /** A candidate for the next write. `step` writes `version`, or an unobserved version if that is undefined. */
-type Move = { readonly step: Step | undefined; readonly version: Seen | undefined };
+type Move = { readonly step: Step | undefined; readonly version: ObservedVersion | undefined };
 
 /** A point at which the search had several moves, and to which it can backtrack. */
 type ChoicePoint = {
-  readonly taken: number;
+  readonly takenCount: number;
   readonly state: State;
   moves: readonly Move[];
-  next: number;
+  nextMoveIndex: number;
   /**
    * True once no guesses are left to add to `moves`. Guesses are writes that may never have taken
    * effect, and are tried last.
    */
-  guessed: boolean;
+  hasGuessed: boolean;
   /** Whether `#visit` has recorded this point. */
-  visited: boolean;
+  isVisited: boolean;
 };
 
 class Search {
@@ -61,9 +69,9 @@ class Search {
    * writes of each group were used. A revisit that has used at least as many cannot find anything
    * new.
    */
-  readonly #visited = new Map<string, ReadonlyMap<Alike, number>[]>();
+  readonly #visited = new Map<string, ReadonlyMap<WriteGroup, number>[]>();
   /** The group of each unknown-outcome write that is currently taken. */
-  readonly #usedGroups: Alike[] = [];
+  readonly #usedGroups: WriteGroup[] = [];
   /** Whether one unknown-outcome write can enable another. */
   readonly #hasDependentWrites: boolean;
   #state: State;
@@ -79,30 +87,32 @@ class Search {
   #longestCompletedCount = 0;
   /** The length of the common prefix of `#taken` and the longest order. */
   #sharedPrefixLength = 0;
-  #longest: { order: Step[]; state: State; stuck: Step };
+  #longest: { order: Step[]; state: State; blockedStep: Step };
 
   constructor(problem: Problem, stepsMax: number) {
     this.#problem = problem;
     this.#stepsMax = stepsMax;
     this.#head = linkSteps(problem.steps);
-    this.#hasDependentWrites = problem.open.some((group) => group.steps[0]?.presence !== 'any');
+    this.#hasDependentWrites = problem.unknownWriteGroups.some(
+      (group) => group.steps[0]?.expectedPresence !== 'any',
+    );
     const { initial } = problem;
     this.#state = {
-      versions: 0,
-      last: initial?.modifiedIndex ?? 0,
+      versionCount: 0,
+      lastIndex: initial?.modifiedIndex ?? 0,
       index: initial?.modifiedIndex ?? 0,
       present: initial !== undefined,
       value: initial?.value,
       createdIndex: initial?.createdIndex ?? 0,
     };
     this.#urgentStep = this.#head;
-    this.#longest = { order: [], state: this.#state, stuck: this.#head };
+    this.#longest = { order: [], state: this.#state, blockedStep: this.#head };
   }
 
-  run(): Found {
+  run(): SearchResult {
     for (;;) {
       const isViable = this.#takeReads();
-      if (this.#head.after === undefined) return this.#toResult('order');
+      if (this.#head.next === undefined) return this.#toResult('order');
       if (this.#steps > this.#stepsMax) return this.#toResult('unknown');
       const move = (isViable ? this.#chooseMove() : undefined) ?? this.#backtrack();
       if (move === undefined) return this.#toResult('none');
@@ -110,10 +120,10 @@ class Search {
     }
   }
 
-  #toResult(kind: Found['kind']): Found {
+  #toResult(kind: SearchResult['kind']): SearchResult {
     const steps = this.#steps;
     if (kind === 'order') {
-      return { kind, steps, order: this.#taken, state: this.#state, stuck: this.#urgentStep };
+      return { kind, steps, order: this.#taken, state: this.#state, blockedStep: this.#urgentStep };
     }
     return { kind, steps, ...this.#longest };
   }
@@ -124,14 +134,14 @@ class Search {
    */
   #takeReads(): boolean {
     const state = this.#state;
-    const nextVersionIndex = this.#problem.seen[state.versions]?.index ?? Infinity;
+    const nextVersionIndex = this.#problem.versions[state.versionCount]?.index ?? Infinity;
     let earliestEnd = Infinity;
     this.#hasWaitingStep = false;
-    let step = this.#head.after;
-    for (; step !== undefined && step.call <= earliestEnd; step = step.after) {
+    let step = this.#head.next;
+    for (; step !== undefined && step.start <= earliestEnd; step = step.next) {
       this.#steps += 1;
       if (step.effect === 'none') {
-        if (fits(step, state, nextVersionIndex)) {
+        if (canApply(step, state, nextVersionIndex)) {
           this.#take(step);
           continue;
         }
@@ -139,8 +149,8 @@ class Search {
           this.#urgentStep = step;
           return false;
         }
-        if (step.index === 0) this.#hasWaitingStep = true;
-      } else if (!step.placed) {
+        if (step.expectedIndex === 0) this.#hasWaitingStep = true;
+      } else if (!step.isIndexed) {
         this.#hasWaitingStep = true;
       }
       if (step.end < earliestEnd) {
@@ -155,7 +165,7 @@ class Search {
   /** Picks the next write. If there are alternatives, records a choice point. */
   #chooseMove(): Move | undefined {
     let moves = this.#findMoves();
-    let hasGuessed = this.#problem.open.length === 0;
+    let hasGuessed = this.#problem.unknownWriteGroups.length === 0;
     if (!hasGuessed && !this.#hasWaitingStep && !this.#hasDependentWrites && moves.length > 0)
       hasGuessed = true;
     if (!hasGuessed && moves.length === 0) {
@@ -167,12 +177,12 @@ class Search {
       if (isVisited && !this.#visit()) return undefined;
       const takenCount = this.#taken.length;
       this.#choicePoints.push({
-        taken: takenCount,
+        takenCount,
         state: this.#state,
         moves,
-        next: 1,
-        guessed: hasGuessed,
-        visited: isVisited,
+        nextMoveIndex: 1,
+        hasGuessed,
+        isVisited,
       });
     }
     return moves[0];
@@ -186,18 +196,18 @@ class Search {
       choicePoint !== undefined;
       choicePoint = this.#choicePoints.at(-1)
     ) {
-      while (this.#taken.length > choicePoint.taken) this.#undoTake();
+      while (this.#taken.length > choicePoint.takenCount) this.#undoTake();
       this.#state = choicePoint.state;
-      if (!choicePoint.visited) this.#visit();
-      choicePoint.visited = true;
-      if (choicePoint.next === choicePoint.moves.length && !choicePoint.guessed) {
+      if (!choicePoint.isVisited) this.#visit();
+      choicePoint.isVisited = true;
+      if (choicePoint.nextMoveIndex === choicePoint.moves.length && !choicePoint.hasGuessed) {
         this.#takeReads();
         choicePoint.moves = this.#findGuesses();
-        choicePoint.next = 0;
-        choicePoint.guessed = true;
+        choicePoint.nextMoveIndex = 0;
+        choicePoint.hasGuessed = true;
       }
-      const move = choicePoint.moves[choicePoint.next];
-      choicePoint.next += 1;
+      const move = choicePoint.moves[choicePoint.nextMoveIndex];
+      choicePoint.nextMoveIndex += 1;
       if (move !== undefined) return move;
       this.#choicePoints.pop();
     }
@@ -207,16 +217,16 @@ class Search {
   /** Returns the writes that may come next, excluding guesses (writes that may never have taken effect). */
   #findMoves(): readonly Move[] {
     const state = this.#state;
-    const version = this.#problem.seen[state.versions];
+    const version = this.#problem.versions[state.versionCount];
     const moves: Move[] = [];
     if (version !== undefined) {
-      if (version.given) moves.push({ step: undefined, version });
-      else if (version.maker !== undefined) {
-        if (this.#canWrite(version.maker, version, state)) {
-          moves.push({ step: version.maker, version });
+      if (version.isAssumed) moves.push({ step: undefined, version });
+      else if (version.writer !== undefined) {
+        if (this.#canWrite(version.writer, version, state)) {
+          moves.push({ step: version.writer, version });
         }
       } else {
-        for (const { steps, used: usedCount } of this.#problem.open) {
+        for (const { steps, usedCount } of this.#problem.unknownWriteGroups) {
           const step = steps[usedCount];
           if (step !== undefined && this.#canWrite(step, version, state)) {
             moves.push({ step, version });
@@ -224,32 +234,32 @@ class Search {
         }
       }
     }
-    if (this.#problem.loose) this.#addUnindexedMoves(moves, version);
+    if (this.#problem.hasUnindexedWrites) this.#addUnindexedMoves(moves, version);
     return moves;
   }
 
-  #addUnindexedMoves(moves: Move[], version: Seen | undefined): void {
+  #addUnindexedMoves(moves: Move[], version: ObservedVersion | undefined): void {
     const state = this.#state;
     for (
-      let step = this.#head.after;
-      step !== undefined && step.call <= this.#earliestEnd;
-      step = step.after
+      let step = this.#head.next;
+      step !== undefined && step.start <= this.#earliestEnd;
+      step = step.next
     ) {
-      if (step.effect === 'none' || step.placed) continue;
-      if (version?.maker === undefined && version?.given === false) {
+      if (step.effect === 'none' || step.isIndexed) continue;
+      if (version?.writer === undefined && version?.isAssumed === false) {
         if (this.#canWrite(step, version, state)) moves.push({ step, version });
       }
-      if (fits(step, state, Infinity)) moves.push({ step, version: undefined });
+      if (canApply(step, state, Infinity)) moves.push({ step, version: undefined });
     }
   }
 
   /** Returns the unknown-outcome writes that may come next and that enable a step that is impossible now. */
   #findGuesses(): Move[] {
     const moves: Move[] = [];
-    for (const { steps, used: usedCount } of this.#problem.open) {
+    for (const { steps, usedCount } of this.#problem.unknownWriteGroups) {
       const step = steps[usedCount];
-      if (step === undefined || step.call > this.#earliestEnd) continue;
-      if (!fits(step, this.#state, Infinity)) continue;
+      if (step === undefined || step.start > this.#earliestEnd) continue;
+      if (!canApply(step, this.#state, Infinity)) continue;
       const move = { step, version: undefined };
       if (this.#enablesAnyStep(stateAfter(move, this.#state))) moves.push(move);
     }
@@ -259,27 +269,27 @@ class Search {
   /** Whether some step is possible in `nextState` but not in the current state. */
   #enablesAnyStep(nextState: State): boolean {
     const state = this.#state;
-    const version = this.#problem.seen[state.versions];
+    const version = this.#problem.versions[state.versionCount];
     const nextVersionIndex = version?.index ?? Infinity;
     const isEnabled = (step: Step | undefined): boolean =>
       step !== undefined &&
-      step.call <= this.#earliestEnd &&
-      fits(step, nextState, nextVersionIndex) &&
-      !fits(step, state, nextVersionIndex);
-    if (isEnabled(version?.maker)) return true;
-    for (let step = this.#head.after; step !== undefined; step = step.after) {
-      if (step.call > this.#earliestEnd) break;
+      step.start <= this.#earliestEnd &&
+      canApply(step, nextState, nextVersionIndex) &&
+      !canApply(step, state, nextVersionIndex);
+    if (isEnabled(version?.writer)) return true;
+    for (let step = this.#head.next; step !== undefined; step = step.next) {
+      if (step.start > this.#earliestEnd) break;
       if (isEnabled(step)) return true;
     }
     return (
       this.#hasDependentWrites &&
-      this.#problem.open.some(({ steps, used: usedCount }) => isEnabled(steps[usedCount]))
+      this.#problem.unknownWriteGroups.some(({ steps, usedCount }) => isEnabled(steps[usedCount]))
     );
   }
 
-  #canWrite(step: Step, version: Seen, state: State): boolean {
-    if (step.call > this.#earliestEnd || !fits(step, state, Infinity)) return false;
-    if (!step.placed && !canMake(step, version)) return false;
+  #canWrite(step: Step, version: ObservedVersion, state: State): boolean {
+    if (step.start > this.#earliestEnd || !canApply(step, state, Infinity)) return false;
+    if (!step.isIndexed && !canWriteVersion(step, version)) return false;
     if (version.createdIndex === 0) return true;
     if (step.effect === 'put' && !state.present) return version.createdIndex === version.index;
     if (step.effect !== 'put' && step.effect !== 'rewrite') return true;
@@ -293,14 +303,14 @@ class Search {
 
   #take(step: Step): void {
     this.#taken.push(step);
-    if (step.alike !== undefined) {
-      step.alike.used += 1;
-      this.#usedGroups.push(step.alike);
+    if (step.group !== undefined) {
+      step.group.usedCount += 1;
+      this.#usedGroups.push(step.group);
     }
-    if (step.before === undefined) return; // A write with an unknown outcome is not in the list of pending steps.
+    if (step.previous === undefined) return; // A write with an unknown outcome is not in the list of pending steps.
     this.#completedCount += 1;
-    step.before.after = step.after;
-    if (step.after !== undefined) step.after.before = step.before;
+    step.previous.next = step.next;
+    if (step.next !== undefined) step.next.previous = step.previous;
   }
 
   /** Undoes the last `#take`. */
@@ -308,14 +318,14 @@ class Search {
     const step = this.#taken.pop();
     if (step === undefined) return;
     this.#sharedPrefixLength = Math.min(this.#sharedPrefixLength, this.#taken.length);
-    if (step.alike !== undefined) {
-      step.alike.used -= 1;
+    if (step.group !== undefined) {
+      step.group.usedCount -= 1;
       this.#usedGroups.pop();
     }
-    if (step.before === undefined) return;
+    if (step.previous === undefined) return;
     this.#completedCount -= 1;
-    step.before.after = step;
-    if (step.after !== undefined) step.after.before = step;
+    step.previous.next = step;
+    if (step.next !== undefined) step.next.previous = step;
   }
 
   /**
@@ -323,13 +333,13 @@ class Search {
    * with the same key have the same continuations.
    */
   #memoKey(): string {
-    const { versions: versionCount, index, present, value, createdIndex } = this.#state;
+    const { versionCount, index, present, value, createdIndex } = this.#state;
     const pendingPositions: number[] = [];
-    for (let step = this.#head.after; step !== undefined; step = step.after) {
-      if (step.place - pendingPositions.length === this.#completedCount) break; // This step and all later ones are untaken.
-      pendingPositions.push(step.place);
+    for (let step = this.#head.next; step !== undefined; step = step.next) {
+      if (step.position - pendingPositions.length === this.#completedCount) break; // This step and all later ones are untaken.
+      pendingPositions.push(step.position);
     }
-    const state = [versionCount, index === unseen, present, createdIndex, value ?? null];
+    const state = [versionCount, index === unobservedIndex, present, createdIndex, value ?? null];
     return `${this.#completedCount} ${pendingPositions.join()} ${JSON.stringify(state)}`;
   }
 
@@ -339,39 +349,56 @@ class Search {
     const earlierVisits = this.#visited.get(memoKey) ?? [];
     for (const usedCounts of earlierVisits) {
       let isDominated = true;
-      for (const [group, count] of usedCounts) isDominated &&= group.used >= count;
+      for (const [group, count] of usedCounts) isDominated &&= group.usedCount >= count;
       if (isDominated) return false;
     }
-    earlierVisits.push(new Map(this.#usedGroups.map((group) => [group, group.used])));
+    earlierVisits.push(new Map(this.#usedGroups.map((group) => [group, group.usedCount])));
     this.#visited.set(memoKey, earlierVisits);
     return true;
   }
 
   #recordLongest(): void {
     const { order } = this.#longest;
-    if (this.#completedCount <= this.#longestCompletedCount && this.#longest.stuck !== this.#head)
+    if (
+      this.#completedCount <= this.#longestCompletedCount &&
+      this.#longest.blockedStep !== this.#head
+    )
       return;
     this.#longestCompletedCount = this.#completedCount;
     order.length = this.#sharedPrefixLength;
     for (let i = this.#sharedPrefixLength; i < this.#taken.length; i += 1)
       order.push(this.#taken[i] as Step);
     this.#sharedPrefixLength = order.length;
-    this.#longest = { order, state: this.#state, stuck: this.#urgentStep };
+    this.#longest = { order, state: this.#state, blockedStep: this.#urgentStep };
   }
 }
 
 function stateAfter({ step, version }: Move, state: State): State {
-  const present = step === undefined ? version?.removed === false : step.effect !== 'remove';
+  const present = step === undefined ? version?.isDeletion === false : step.effect !== 'remove';
   const value = step === undefined ? version?.value : step.newValue;
-  const index = version?.index ?? unseen;
+  const index = version?.index ?? unobservedIndex;
   let createdIndex = version?.createdIndex ?? 0;
   if (createdIndex === 0) {
     const isNew = step?.effect === 'renew' || (step?.effect === 'put' && !state.present);
     createdIndex = isNew ? index : state.createdIndex;
   }
   return version === undefined
-    ? { versions: state.versions, last: state.last, index, present, value, createdIndex }
-    : { versions: state.versions + 1, last: index, index, present, value, createdIndex };
+    ? {
+        versionCount: state.versionCount,
+        lastIndex: state.lastIndex,
+        index,
+        present,
+        value,
+        createdIndex,
+      }
+    : {
+        versionCount: state.versionCount + 1,
+        lastIndex: index,
+        index,
+        present,
+        value,
+        createdIndex,
+      };
 }
 
 /** Links `steps` in order after a sentinel, and returns the sentinel. */
@@ -385,8 +412,8 @@ function linkSteps(steps: readonly Step[]): Step {
   );
   let last = head;
   for (const step of steps) {
-    last.after = step;
-    step.before = last;
+    last.next = step;
+    step.previous = last;
     last = step;
   }
   return head;

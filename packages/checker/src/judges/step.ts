@@ -1,9 +1,9 @@
 // An operation as the search sees it: the interval in which it may take effect, its preconditions
 // on the key, and its effect. `compile.ts` creates the steps, and `search.ts` orders them.
-import type { Operation, Previous } from '../history/history.js';
+import type { Operation, Precondition } from '../history/history.js';
 
 /** The placeholder index for a write whose real index appears in no response. */
-export const unseen = -1;
+export const unobservedIndex = -1;
 
 /**
  * How a step changes the key. `renew` assigns a new createdIndex, `rewrite` keeps the existing one,
@@ -12,30 +12,30 @@ export const unseen = -1;
 export type Effect = 'none' | 'renew' | 'rewrite' | 'put' | 'remove';
 
 /** A version of the key that some response revealed, identified by its index. Versions occur in index order. */
-export type Seen = {
+export type ObservedVersion = {
   readonly index: number;
   /** 0 until a response reveals it. */
   createdIndex: number;
   /** Undefined for a deletion, or until a response reveals it. */
   value: string | undefined;
-  removed: boolean;
+  isDeletion: boolean;
   /** The write that created this version, if that is certain. */
-  maker: Step | undefined;
+  writer: Step | undefined;
   /**
    * True if an operation outside the checked set wrote this version, so that it may appear whenever
    * it is needed.
    */
-  given: boolean;
+  isAssumed: boolean;
   /** The first operation whose response revealed this version. Undefined for the initial state. */
-  readonly witness: Operation | undefined;
+  readonly observer: Operation | undefined;
 };
 
 /** The state of the key between two steps. */
 export type State = {
   /** How many of the observed versions have been written so far. */
-  readonly versions: number;
+  readonly versionCount: number;
   /** The index of the latest observed version, or 0 before the first. */
-  readonly last: number;
+  readonly lastIndex: number;
   /** The index of the current value: `lastIndex`, or `unobservedIndex` after a write that no response revealed. */
   readonly index: number;
   readonly present: boolean;
@@ -48,55 +48,60 @@ export type State = {
  * Unknown-outcome writes with the same preconditions and effect. They are interchangeable, so the
  * search always takes the first unused one.
  */
-export type Alike = { readonly steps: Step[]; used: number; readonly number: number };
+export type WriteGroup = { readonly steps: Step[]; usedCount: number; readonly id: number };
 
 export class Step {
   readonly operation: Operation;
-  call: number;
+  start: number;
   end: number;
   /** The position among the key's completed steps, in invocation order. */
-  place = 0;
+  position = 0;
   effect: Effect = 'none';
   newValue: string | undefined;
   /** True for a write whose index is known, so that it creates one of the observed versions. */
-  placed = false;
+  isIndexed = false;
 
   // Preconditions on the key. 'any', 0 and undefined mean no constraint.
-  presence: 'any' | 'present' | 'absent' = 'any';
-  index = 0;
-  value: string | undefined;
+  expectedPresence: 'any' | 'present' | 'absent' = 'any';
+  expectedIndex = 0;
+  expectedValue: string | undefined;
   /** The precondition of a failed compare. The key must exist and must not match it. */
-  unlike: Previous | undefined;
+  failedCompare: Precondition | undefined;
   /**
    * The store's index when it evaluated the request. All changes up to this index had happened, and
    * no later ones.
    */
-  judgedAt = 0;
+  storeIndex = 0;
   /**
    * For a non-quorum read, the index of the version that it returned. That version must have been
    * written, but may have been overwritten since.
    */
-  reached = 0;
+  staleReadIndex = 0;
 
-  alike: Alike | undefined;
-  before: Step | undefined;
-  after: Step | undefined;
+  group: WriteGroup | undefined;
+  previous: Step | undefined;
+  next: Step | undefined;
 
   constructor(operation: Operation, start: number, end: number) {
     this.operation = operation;
-    this.call = start;
+    this.start = start;
     this.end = end;
   }
 }
 
 /** Whether `step` may take effect in `state`. `nextVersionIndex` is the index of the next observed version. */
-export function fits(step: Step, state: State, nextVersionIndex: number): boolean {
-  if (step.index !== 0 && step.index !== state.index) return false;
-  if (step.presence !== 'any' && (step.presence === 'present') !== state.present) return false;
-  if (step.value !== undefined && step.value !== state.value) return false;
-  if (step.unlike !== undefined && matchesPrecondition(state, step.unlike)) return false;
-  if (step.reached > state.last) return false;
-  return step.judgedAt === 0 || (step.judgedAt >= state.last && step.judgedAt < nextVersionIndex);
+export function canApply(step: Step, state: State, nextVersionIndex: number): boolean {
+  if (step.expectedIndex !== 0 && step.expectedIndex !== state.index) return false;
+  if (step.expectedPresence !== 'any' && (step.expectedPresence === 'present') !== state.present)
+    return false;
+  if (step.expectedValue !== undefined && step.expectedValue !== state.value) return false;
+  if (step.failedCompare !== undefined && matchesPrecondition(state, step.failedCompare))
+    return false;
+  if (step.staleReadIndex > state.lastIndex) return false;
+  return (
+    step.storeIndex === 0 ||
+    (step.storeIndex >= state.lastIndex && step.storeIndex < nextVersionIndex)
+  );
 }
 
 /**
@@ -104,11 +109,16 @@ export function fits(step: Step, state: State, nextVersionIndex: number): boolea
  * observed has been overwritten.
  */
 export function isTooLate(step: Step, state: State): boolean {
-  if (step.index !== 0 && step.index <= state.last && step.index !== state.index) return true;
-  return step.judgedAt !== 0 && step.judgedAt < state.last;
+  if (
+    step.expectedIndex !== 0 &&
+    step.expectedIndex <= state.lastIndex &&
+    step.expectedIndex !== state.index
+  )
+    return true;
+  return step.storeIndex !== 0 && step.storeIndex < state.lastIndex;
 }
 
-function matchesPrecondition(state: State, previous: Previous): boolean {
+function matchesPrecondition(state: State, previous: Precondition): boolean {
   if (previous.value !== undefined && previous.value !== state.value) return false;
   return previous.modifiedIndex === undefined || previous.modifiedIndex === state.index;
 }

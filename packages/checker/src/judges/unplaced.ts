@@ -1,37 +1,40 @@
 // Handles writes whose index no response revealed. It determines which observed versions each one
 // may have created, and which of them are interchangeable. If every value is written only once, the
 // search has no choices left.
-import type { Alike, Seen, Step } from './step.js';
+import type { WriteGroup, ObservedVersion, Step } from './step.js';
 
 /**
  * Assigns a writer to each observed version that lacks one, if exactly one write can have created
  * it. Returns the remaining writes, or a version that no write can have created.
  */
-export function placeByValue(unindexedWrites: Step[], versions: readonly Seen[]): Step[] | Seen {
-  const orphans = versions.filter((version) => version.maker === undefined && !version.given);
+export function assignWritersByValue(
+  unindexedWrites: Step[],
+  versions: readonly ObservedVersion[],
+): Step[] | ObservedVersion {
+  const orphans = versions.filter((version) => version.writer === undefined && !version.isAssumed);
   if (orphans.length === 0) return unindexedWrites;
   const writesByValue = groupBy(unindexedWrites, (step) => step.newValue);
   const orphansByValue = groupBy(orphans, (version) => version.value);
   let hasAssigned = false;
   for (const version of orphans) {
     if (version.value === undefined) {
-      if (!unindexedWrites.some((step) => canMake(step, version))) return version;
+      if (!unindexedWrites.some((step) => canWriteVersion(step, version))) return version;
       continue;
     }
     const candidates = writesByValue.get(version.value) ?? [];
     const [candidate] = candidates;
     if (candidate === undefined) return version;
     if (candidates.length > 1 || (orphansByValue.get(version.value)?.length ?? 0) > 1) continue;
-    if (!canMake(candidate, version)) return version;
-    version.maker = candidate;
-    candidate.placed = true;
+    if (!canWriteVersion(candidate, version)) return version;
+    version.writer = candidate;
+    candidate.isIndexed = true;
     hasAssigned = true;
   }
-  return hasAssigned ? unindexedWrites.filter((step) => !step.placed) : unindexedWrites;
+  return hasAssigned ? unindexedWrites.filter((step) => !step.isIndexed) : unindexedWrites;
 }
 
 /** Whether the value and createdIndex of `version` are consistent with `step` being its writer. */
-export function canMake(step: Step, version: Seen): boolean {
+export function canWriteVersion(step: Step, version: ObservedVersion): boolean {
   if (step.effect === 'remove') return false;
   if (version.value !== undefined && version.value !== step.newValue) return false;
   if (version.createdIndex === 0 || step.effect === 'put') return true;
@@ -42,29 +45,35 @@ export function canMake(step: Step, version: Seen): boolean {
  * Groups the unknown-outcome writes that have the same preconditions and indistinguishable effects.
  * All values that no operation refers to count as the same value.
  */
-export function groupAlike(
+export function groupEquivalentWrites(
   unindexedWrites: readonly Step[],
   steps: readonly Step[],
-  versions: readonly Seen[],
-): Alike[] {
+  versions: readonly ObservedVersion[],
+): WriteGroup[] {
   const unknownWrites = unindexedWrites.filter((step) => step.end === Infinity);
   if (unknownWrites.length === 0) return [];
   const referencedValues = new Set<string | undefined>();
   for (const step of [...steps, ...unknownWrites])
-    referencedValues.add(step.value).add(step.unlike?.value);
+    referencedValues.add(step.expectedValue).add(step.failedCompare?.value);
   for (const version of versions)
-    if (version.maker === undefined) referencedValues.add(version.value);
-  const groups = new Map<string, Alike>();
-  for (const step of unknownWrites.sort((a, b) => a.call - b.call)) {
+    if (version.writer === undefined) referencedValues.add(version.value);
+  const groups = new Map<string, WriteGroup>();
+  for (const step of unknownWrites.sort((a, b) => a.start - b.start)) {
     const value = referencedValues.has(step.newValue) ? step.newValue : undefined;
-    const key = JSON.stringify([step.effect, value, step.presence, step.index, step.value]);
+    const key = JSON.stringify([
+      step.effect,
+      value,
+      step.expectedPresence,
+      step.expectedIndex,
+      step.expectedValue,
+    ]);
     let group = groups.get(key);
     if (group === undefined) {
-      group = { steps: [], used: 0, number: groups.size };
+      group = { steps: [], usedCount: 0, id: groups.size };
       groups.set(key, group);
     }
     group.steps.push(step);
-    step.alike = group;
+    step.group = group;
   }
   return [...groups.values()];
 }

@@ -1,7 +1,7 @@
 // Draws the scene as SVG. Color is never the only cue: the impossible operation has a cross, a
 // thick border and a label, unknown outcomes have a dashed, open-ended border, and faults are
 // labeled.
-import { describe, describeVersion } from '../history/words.js';
+import { describeOperation, describeVersion } from '../history/words.js';
 import { escapeHtml } from './escape.js';
 import type { Band, Bar, Scene, Span } from './scene.js';
 
@@ -20,7 +20,7 @@ export function drawScene(scene: Scene): string {
       'aria-label="Operations by client over time; the table below lists the same operations">',
     ...scene.bands.map((band) => drawBand(band, bottom)),
     ...scene.lanes.map((name, lane) => drawLane(name, lanesTop + lane * laneHeight, width)),
-    ...scene.ticks.map(({ x, at: time }) => drawTick(x, time, top, bottom)),
+    ...scene.ticks.map(({ x, time }) => drawTick(x, time, top, bottom)),
     ...(scene.spans.length > 0 ? [drawLaneLabel('key state', keyTop)] : []),
     ...scene.spans.map((span, index) => drawSpan(span, keyTop, index === scene.spans.length - 1)),
     ...scene.bars.map((bar) => drawBar(bar, y(bar.lane))),
@@ -88,7 +88,7 @@ function drawBar(bar: Bar, y: number): string {
     operation.returnedAt === undefined ? '' : ` to ${operation.returnedAt.toFixed(3)}`;
   const member = operation.node === undefined ? '' : `, member ${operation.node}`;
   const title =
-    `${describe(operation)}\n${operation.key}${member}\n` +
+    `${describeOperation(operation)}\n${operation.key}${member}\n` +
     `${operation.invokedAt.toFixed(3)}${endText} ms`;
   const dot =
     point === undefined ? '' : `<circle cx="${round(point)}" cy="${y + barHeight + 5}" r="4"/>`;

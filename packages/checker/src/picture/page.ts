@@ -6,7 +6,7 @@ import type { Verdict, Violation } from '../judges/check.js';
 import { drawScene } from './drawing.js';
 import { escapeHtml } from './escape.js';
 import { htmlPage } from './html.js';
-import { makeScene } from './scene.js';
+import { buildScene } from './scene.js';
 import { renderTimeline } from './timeline.js';
 
 /**
@@ -51,10 +51,11 @@ function renderVerdict(verdict: Verdict, history: History): [string, string] {
 
 function renderViolation(violation: Violation, history: History): string {
   const { key, reason, operations, order, before } = violation;
-  const scene = makeScene(violation, history);
+  const scene = buildScene(violation, history);
   const subject =
     operations.length === 1 ? 'This operation is' : `These ${operations.length} operations are`;
-  const earlierNote = scene.earlier > 0 ? ` (and ${scene.earlier} earlier ones, not shown)` : '';
+  const earlierNote =
+    scene.omittedCount > 0 ? ` (and ${scene.omittedCount} earlier ones, not shown)` : '';
   const legend =
     order.length === 0
       ? ''

@@ -2,7 +2,7 @@
 // and an x coordinate for every event. The time axis is stretched where operations are dense, so
 // that each bar fits its label. The order of events is preserved.
 import type { History, Mark, Operation, Version } from '../history/history.js';
-import { labelOf, versionAfter } from '../history/words.js';
+import { formatLabel, versionAfter } from '../history/words.js';
 import type { Violation } from '../judges/check.js';
 
 export type Bar = {
@@ -37,10 +37,10 @@ export type Scene = {
   readonly bars: readonly Bar[];
   readonly spans: readonly Span[];
   readonly bands: readonly Band[];
-  readonly ticks: readonly { readonly x: number; readonly at: number }[];
+  readonly ticks: readonly { readonly x: number; readonly time: number }[];
   readonly width: number;
   /** The number of operations in the longest order that precede those shown. */
-  readonly earlier: number;
+  readonly omittedCount: number;
 };
 
 /** The number of operations shown from the end of the longest order. */
@@ -48,7 +48,7 @@ const shownMax = 12;
 const characterWidth = 6.7;
 const leftMargin = 96;
 
-export function makeScene(violation: Violation, history: History): Scene {
+export function buildScene(violation: Violation, history: History): Scene {
   const { order, impossible, operations: blamed } = violation;
   const tail = order.slice(-shownMax);
   const end = impossible.returnedAt ?? impossible.invokedAt;
@@ -74,10 +74,10 @@ export function makeScene(violation: Violation, history: History): Scene {
     return {
       operation,
       lane: clients.indexOf(operation.client),
-      from: layout.call.get(operation) ?? leftMargin,
-      to: layout.end.get(operation) ?? width,
-      label: labelOf(operation),
-      point: layout.point.get(operation),
+      from: layout.invocationX.get(operation) ?? leftMargin,
+      to: layout.returnX.get(operation) ?? width,
+      label: formatLabel(operation),
+      point: layout.pointX.get(operation),
       role:
         operation === impossible ? 'impossible' : blamed.includes(operation) ? 'blamed' : 'other',
     };
@@ -85,20 +85,20 @@ export function makeScene(violation: Violation, history: History): Scene {
   return {
     lanes: clients.map((client) => `client ${client}`),
     bars,
-    spans: buildSpans(order, layout.point, layout.call.get(impossible) ?? width, width),
+    spans: buildSpans(order, layout.pointX, layout.invocationX.get(impossible) ?? width, width),
     bands: buildBands(history.marks, layout.times, width),
     ticks: selectTicks(layout.times),
     width,
-    earlier: order.filter((operation) => !visible.includes(operation)).length,
+    omittedCount: order.filter((operation) => !visible.includes(operation)).length,
   };
 }
 
 type Layout = {
-  readonly call: ReadonlyMap<Operation, number>;
-  readonly end: ReadonlyMap<Operation, number>;
-  readonly point: ReadonlyMap<Operation, number>;
+  readonly invocationX: ReadonlyMap<Operation, number>;
+  readonly returnX: ReadonlyMap<Operation, number>;
+  readonly pointX: ReadonlyMap<Operation, number>;
   /** Times and their x coordinates, both ascending. */
-  readonly times: readonly { readonly at: number; readonly x: number }[];
+  readonly times: readonly { readonly time: number; readonly x: number }[];
   readonly width: number;
 };
 
@@ -107,34 +107,34 @@ type Layout = {
  * apart and each bar wide enough for its label.
  */
 function computeLayout(visible: readonly Operation[], order: readonly Operation[]): Layout {
-  const events: { at: number; rank: number; operation: Operation }[] = [];
+  const events: { time: number; rank: number; operation: Operation }[] = [];
   for (const operation of visible) {
-    events.push({ at: operation.invokedAt, rank: 0, operation });
+    events.push({ time: operation.invokedAt, rank: 0, operation });
     const { returnedAt, outcome } = operation;
     if (returnedAt === undefined || outcome.kind === 'unknown') continue;
-    events.push({ at: returnedAt, rank: 2, operation });
+    events.push({ time: returnedAt, rank: 2, operation });
   }
   let pointTime = -Infinity;
   for (const operation of order) {
     pointTime = Math.max(pointTime, operation.invokedAt);
-    events.push({ at: pointTime, rank: 1, operation });
+    events.push({ time: pointTime, rank: 1, operation });
   }
-  events.sort((a, b) => a.at - b.at || a.rank - b.rank);
+  events.sort((a, b) => a.time - b.time || a.rank - b.rank);
   const invocationX = new Map<Operation, number>();
   const pointX = new Map<Operation, number>();
   const returnX = new Map<Operation, number>();
-  const times: { at: number; x: number }[] = [];
+  const times: { time: number; x: number }[] = [];
   let x = leftMargin;
   let maxX = leftMargin;
-  for (const { at: time, rank, operation } of events) {
+  for (const { time, rank, operation } of events) {
     x += rank === 1 ? 16 : 8;
-    const labelWidth = labelOf(operation).length * characterWidth + 16;
+    const labelWidth = formatLabel(operation).length * characterWidth + 16;
     if (rank === 2) x = Math.max(x, (invocationX.get(operation) ?? x) + labelWidth);
     maxX = Math.max(maxX, x, rank === 0 ? x + labelWidth : 0);
     [invocationX, pointX, returnX][rank]?.set(operation, x);
-    if (times.at(-1)?.at !== time) times.push({ at: time, x });
+    if (times.at(-1)?.time !== time) times.push({ time, x });
   }
-  return { call: invocationX, point: pointX, end: returnX, times, width: maxX };
+  return { invocationX, pointX, returnX, times, width: maxX };
 }
 
 function buildSpans(
@@ -163,15 +163,15 @@ function buildSpans(
 
 /** Interpolates the x coordinate of `time` between the two nearest laid-out times. */
 function timeToX(time: number, times: Layout['times'], width: number): number {
-  const next = times.findIndex((entry) => entry.at >= time);
+  const next = times.findIndex((entry) => entry.time >= time);
   const [before, after] = [times[next - 1], times[next]];
   if (after === undefined) return width;
-  if (before === undefined) return after.at === time ? after.x : leftMargin;
-  return before.x + ((after.x - before.x) * (time - before.at)) / (after.at - before.at);
+  if (before === undefined) return after.time === time ? after.x : leftMargin;
+  return before.x + ((after.x - before.x) * (time - before.time)) / (after.time - before.time);
 }
 
 function buildBands(marks: readonly Mark[], times: Layout['times'], width: number): Band[] {
-  const [first, last] = [times[0]?.at ?? 0, times.at(-1)?.at ?? 0];
+  const [first, last] = [times[0]?.time ?? 0, times.at(-1)?.time ?? 0];
   return marks
     .filter(({ at: startedAt, until = startedAt }) => until >= first && startedAt <= last)
     .map((mark, row) => {
@@ -185,8 +185,8 @@ function buildBands(marks: readonly Mark[], times: Layout['times'], width: numbe
     });
 }
 
-function selectTicks(times: Layout['times']): { x: number; at: number }[] {
-  const ticks: { x: number; at: number }[] = [];
+function selectTicks(times: Layout['times']): { x: number; time: number }[] {
+  const ticks: { x: number; time: number }[] = [];
   for (const entry of times) {
     if (entry.x - (ticks.at(-1)?.x ?? -Infinity) >= 84) ticks.push(entry);
   }

@@ -38,7 +38,7 @@ export function renderTimeline({ operations, marks }: History): string {
     lanes.length === 0 ? [{ name: 'responses', ...countByBucket(operations, extent) }] : lanes;
   const countMax = Math.max(
     1,
-    ...drawnLanes.flatMap(({ answered: responded, open: failed }) => [...responded, ...failed]),
+    ...drawnLanes.flatMap(({ responded, failed }) => [...responded, ...failed]),
   );
   const bands = assignRows(marks, toX);
   const top = 8 + (1 + Math.max(-1, ...bands.map(({ row }) => row))) * rowHeight;
@@ -75,7 +75,7 @@ function findTimeExtent(
   return from < to ? { from, to } : undefined;
 }
 
-type Counts = { readonly answered: readonly number[]; readonly open: readonly number[] };
+type Counts = { readonly responded: readonly number[]; readonly failed: readonly number[] };
 
 function countByBucket(operations: readonly Operation[], { from, to }: Extent): Counts {
   const responded = new Array<number>(bucketCount).fill(0);
@@ -88,7 +88,7 @@ function countByBucket(operations: readonly Operation[], { from, to }: Extent): 
     const counts = outcome.kind === 'unknown' || outcome.kind === 'not-taken' ? failed : responded;
     counts[bucket] = (counts[bucket] ?? 0) + 1;
   }
-  return { answered: responded, open: failed };
+  return { responded, failed };
 }
 
 type PositionedMark = {
@@ -138,8 +138,8 @@ function drawLane(lane: Counts & { readonly name: string }, y: number, countMax:
       .join('');
   return [
     `<text class="name" x="8" y="${baseline}">${escapeHtml(lane.name)}</text>`,
-    `<path class="answered" d="${drawBars(lane.answered, -1)}"/>`,
-    `<path class="unanswered" d="${drawBars(lane.open, 1)}"/>`,
+    `<path class="answered" d="${drawBars(lane.responded, -1)}"/>`,
+    `<path class="unanswered" d="${drawBars(lane.failed, 1)}"/>`,
     `<line class="lane" x1="${leftMargin}" x2="${width}" y1="${baseline}" y2="${baseline}"/>`,
   ].join('');
 }

@@ -9,7 +9,7 @@ const invocation =
 
 describe('NDJSON history files', () => {
   it('round-trips operations, marks and metadata', () => {
-    const shape = { operations: 200, clients: 4, keys: 3, unknown: 0.1, whole: true };
+    const shape = { operations: 200, clients: 4, keys: 3, unknownRate: 0.1, integerTimes: true };
     const { operations } = makeHistory(seededPrng(1), shape);
     const marks = [{ at: 3, until: 5, kind: 'fault', text: 'kill n1' }] as const;
     const history: History = { operations, marks };

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import {
-  changesOf,
+  acknowledgedChanges,
   lostWrites,
   writeGaps,
   type Mark,
@@ -72,7 +72,7 @@ describe('writeGaps', () => {
 
 describe('acknowledgedChanges', () => {
   it('lists the changes made by acknowledged writes', () => {
-    const changes = changesOf({ operations: [write(0, 'a', 5)], marks: [] });
+    const changes = acknowledgedChanges({ operations: [write(0, 'a', 5)], marks: [] });
 
     expect(changes).toEqual([{ index: 5, key: '/a', value: 'a' }]);
   });

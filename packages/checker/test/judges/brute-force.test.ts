@@ -38,10 +38,10 @@ function generateSmallHistory(random: Prng): readonly Operation[] {
     operations: 2 + random.below(6),
     clients: 1 + random.below(4),
     keys: 1,
-    unknown: random.below(2) * 0.3,
+    unknownRate: random.below(2) * 0.3,
     values: 1 + random.below(4),
-    whole: true,
-    reads: 0.2 + random.next() * 0.4,
+    integerTimes: true,
+    readRate: 0.2 + random.next() * 0.4,
   });
   const omitRate = random.below(3) === 0 ? 0 : random.next();
   const corruptionRate = random.below(4) / operations.length;

@@ -5,7 +5,7 @@ import { checkLocks, checkWatch, writeGaps } from '../../src/index.js';
 import type { Mark, Operation } from '../../src/index.js';
 import { compile } from '../../src/judges/compile.js';
 import type { Problem } from '../../src/judges/compile.js';
-import { judgePlainRead } from '../../src/judges/plain-reads.js';
+import { checkNonQuorumRead } from '../../src/judges/plain-reads.js';
 
 type CountReads = <T>(list: readonly T[]) => readonly T[];
 
@@ -53,12 +53,14 @@ function runWriteGaps(size: number, countReads: CountReads): void {
 function runNonQuorumReads(size: number, countReads: CountReads): void {
   const writes = range(size).map(write);
   const compiled = compile(writes, {}) as Problem;
-  const problem = { ...compiled, seen: countReads(compiled.seen) };
+  const problem = { ...compiled, versions: countReads(compiled.versions) };
   const action = { kind: 'get', quorum: false } as const;
   const absent = { kind: 'refused', reason: 'not-found', index: undefined } as const;
   for (const operation of writes) {
-    expect(judgePlainRead({ ...operation, action }, 0, problem)).toBeUndefined();
-    expect(judgePlainRead({ ...operation, action, outcome: absent }, 0, problem)).toBeUndefined();
+    expect(checkNonQuorumRead({ ...operation, action }, 0, problem)).toBeUndefined();
+    expect(
+      checkNonQuorumRead({ ...operation, action, outcome: absent }, 0, problem),
+    ).toBeUndefined();
   }
 }
 

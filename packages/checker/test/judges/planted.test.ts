@@ -8,7 +8,7 @@ import { makeHistory } from '../support/make-history.js';
 
 const firstSeed = Number(process.env['CORRAL_SEED'] ?? randomPrng().below(2 ** 31));
 const seeds = Array.from({ length: 20 }, (_, i) => firstSeed + i);
-const shape = { operations: 1_500, clients: 8, keys: 4, unknown: 0.02 };
+const shape = { operations: 1_500, clients: 8, keys: 4, unknownRate: 0.02 };
 
 type SuccessfulOperation = Operation & {
   readonly returnedAt: number;
@@ -21,14 +21,18 @@ describe(`generated histories, starting at seed ${firstSeed}`, () => {
     for (const seed of seeds) {
       const random = seededPrng(seed);
       const values = random.below(2) === 0 ? {} : { values: 3 };
-      const history = makeHistory(random, { ...shape, unknown: random.next() * 0.1, ...values });
+      const history = makeHistory(random, {
+        ...shape,
+        unknownRate: random.next() * 0.1,
+        ...values,
+      });
       expect(checkHistory(history), `CORRAL_SEED=${seed}`).toMatchObject({ kind: 'linearizable' });
     }
   });
 
   it('accepts valid histories without indexes if few clients share a key', () => {
     for (const seed of seeds) {
-      const sparseShape = { ...shape, clients: 5, unknown: 0.005, byValue: true };
+      const sparseShape = { ...shape, clients: 5, unknownRate: 0.005, compareByValue: true };
       const history = makeHistory(seededPrng(seed), sparseShape);
       const operations = history.operations.map(withoutIndexes);
       const verdict = checkHistory({ operations, marks: [] });

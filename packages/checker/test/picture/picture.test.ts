@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { checkHistory, renderHistory, type History, type Operation } from '../../src/index.js';
 import { makeHistory } from '../support/make-history.js';
 
-const shape = { operations: 300, clients: 5, keys: 1, unknown: 0.02 };
+const shape = { operations: 300, clients: 5, keys: 1, unknownRate: 0.02 };
 const validHistory = makeHistory(seededPrng(5), shape);
 const marks = [{ at: 0, until: 1e6, kind: 'fault', text: 'cut <n1>' }] as const;
 const invalidHistory: History = { operations: withPhantomRead(validHistory.operations), marks };

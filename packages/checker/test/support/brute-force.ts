@@ -6,7 +6,7 @@ import type { Operation, Version } from '../../src/history/history.js';
 type State = {
   readonly node: Version | undefined;
   /** The index of the latest write whose index appears in the history. */
-  readonly last: number;
+  readonly lastIndex: number;
   /** Later writes must have a higher index than this, because a response showed the store at this index. */
   readonly floor: number;
 };
@@ -21,7 +21,7 @@ export function isLinearizable(operations: readonly Operation[]): boolean {
     return false;
   return hasValidOrder(relevant, collectKnownIndexes(relevant), {
     node: undefined,
-    last: 0,
+    lastIndex: 0,
     floor: 0,
   });
 }
@@ -46,15 +46,16 @@ function hasValidOrder(
 function isOutOfOrder(earlier: Operation, later: Operation): boolean {
   if (returnTime(earlier) >= later.invokedAt) return false;
   const [before, after] = [earlier, later].map(({ action, outcome }) => {
-    if (outcome.kind === 'refused') return { shown: outcome.index ?? 0, done: outcome.index ?? 0 };
-    if (outcome.kind !== 'ok') return { shown: 0, done: 0 };
+    if (outcome.kind === 'refused')
+      return { observed: outcome.index ?? 0, evaluated: outcome.index ?? 0 };
+    if (outcome.kind !== 'ok') return { observed: 0, evaluated: 0 };
     const { node, index = 0 } = outcome;
     const observed = Math.max(node?.modifiedIndex ?? 0, index);
-    return { shown: observed, done: action.kind === 'get' ? index : observed };
+    return { observed, evaluated: action.kind === 'get' ? index : observed };
   });
   const isWrite = later.outcome.kind === 'ok' && later.action.kind !== 'get';
-  if (after!.done === 0) return false;
-  return isWrite ? after!.done <= before!.shown : after!.done < before!.shown;
+  if (after!.evaluated === 0) return false;
+  return isWrite ? after!.evaluated <= before!.observed : after!.evaluated < before!.observed;
 }
 
 function returnTime({ outcome, returnedAt }: Operation): number {
@@ -76,21 +77,22 @@ function statesAfter(operation: Operation, knownIndexes: readonly number[], stat
   if (findRejectionReason(operation, node) !== undefined) return [];
   if (response?.previous !== undefined && !matchesVersion(response.previous, node)) return [];
   const index = (response?.node?.modifiedIndex ?? 0) || (response?.index ?? 0);
-  const indexes = index === 0 ? [...knownIndexes, state.last + 0.001] : [index];
+  const indexes = index === 0 ? [...knownIndexes, state.lastIndex + 0.001] : [index];
   return indexes
     .filter(
-      (candidate) => !Number.isInteger(candidate) || candidate > Math.max(state.last, state.floor),
+      (candidate) =>
+        !Number.isInteger(candidate) || candidate > Math.max(state.lastIndex, state.floor),
     )
     .map((modifiedIndex) => {
-      const lastIndex = Number.isInteger(modifiedIndex) ? modifiedIndex : state.last;
+      const lastIndex = Number.isInteger(modifiedIndex) ? modifiedIndex : state.lastIndex;
       if (action.kind === 'delete' || action.kind === 'compareAndDelete') {
-        return { node: undefined, last: lastIndex, floor: state.floor };
+        return { node: undefined, lastIndex, floor: state.floor };
       }
       const keepsCreatedIndex = action.kind === 'update' || action.kind === 'compareAndSwap';
       const createdIndex = keepsCreatedIndex ? node!.createdIndex : modifiedIndex;
       return {
         node: { value: action.value, modifiedIndex, createdIndex },
-        last: lastIndex,
+        lastIndex,
         floor: state.floor,
       };
     })
@@ -119,7 +121,7 @@ function isValidRejection(operation: Operation, state: State): boolean {
 }
 
 function isPlausibleIndex(index: number | undefined, state: State): boolean {
-  return index === undefined || index >= state.last;
+  return index === undefined || index >= state.lastIndex;
 }
 
 function raiseFloor(index: number | undefined, state: State): State {

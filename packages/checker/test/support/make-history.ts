@@ -10,26 +10,26 @@ export type HistoryShape = {
   readonly clients: number;
   readonly keys: number;
   /** The fraction of requests that get no response. */
-  readonly unknown: number;
+  readonly unknownRate: number;
   /** The number of distinct values. If undefined, every write has a unique value. */
   readonly values?: number;
   /** Rounds times to whole milliseconds, so that many of them are equal. */
-  readonly whole?: boolean;
+  readonly integerTimes?: boolean;
   /** Makes compares use only values, never indexes. */
-  readonly byValue?: boolean;
+  readonly compareByValue?: boolean;
   /** The fraction of reads. Defaults to 0.5. */
-  readonly reads?: number;
+  readonly readRate?: number;
 };
 
 type Request = {
   readonly client: number;
   readonly key: string;
   readonly action: Action;
-  readonly call: number;
+  readonly invokedAt: number;
   /** When the request takes effect. */
-  readonly point: number;
+  readonly appliedAt: number;
   /** When the client receives the response. Undefined if it never does. */
-  readonly end?: number;
+  readonly returnedAt?: number;
 };
 
 export function makeHistory(random: Prng, shape: HistoryShape): History {
@@ -57,7 +57,7 @@ class HistoryGenerator {
     while (this.#pending.length > 0) {
       let earliest = 0;
       for (let i = 1; i < this.#pending.length; i += 1) {
-        if (this.#pending[i]!.point < this.#pending[earliest]!.point) earliest = i;
+        if (this.#pending[i]!.appliedAt < this.#pending[earliest]!.appliedAt) earliest = i;
       }
       const request = this.#pending[earliest]!;
       this.#pending[earliest] = this.#pending.at(-1)!;
@@ -73,13 +73,13 @@ class HistoryGenerator {
     const key = `k${this.#random.below(this.#shape.keys)}`;
     const invokedAt = now + this.#randomDuration(1);
     const appliedAt = invokedAt + this.#randomDuration(2);
-    const isLost = this.#random.next() < this.#shape.unknown;
-    const request = { client, key, action: this.#randomAction(key), call: invokedAt };
+    const isLost = this.#random.next() < this.#shape.unknownRate;
+    const request = { client, key, action: this.#randomAction(key), invokedAt };
     if (!isLost) {
       this.#pending.push({
         ...request,
-        point: appliedAt,
-        end: appliedAt + this.#randomDuration(2),
+        appliedAt,
+        returnedAt: appliedAt + this.#randomDuration(2),
       });
       return;
     }
@@ -88,14 +88,14 @@ class HistoryGenerator {
     else
       this.#pending.push({
         ...request,
-        point: fate === 1 ? appliedAt : appliedAt + this.#randomDuration(40),
+        appliedAt: fate === 1 ? appliedAt : appliedAt + this.#randomDuration(40),
       });
     this.#clientCount += 1;
     this.#sendRequest(this.#clientCount - 1, invokedAt + 5);
   }
 
   #applyRequest(request: Request): void {
-    const { client, key, action, call: invokedAt, end: returnedAt } = request;
+    const { client, key, action, invokedAt, returnedAt } = request;
     const outcome = this.#register.apply(key, action);
     if (returnedAt === undefined) {
       this.#recordUnknown(request);
@@ -106,24 +106,24 @@ class HistoryGenerator {
     this.#sendRequest(client, returnedAt);
   }
 
-  #recordUnknown({ client, key, action, call: invokedAt }: Omit<Request, 'point'>): void {
+  #recordUnknown({ client, key, action, invokedAt }: Omit<Request, 'appliedAt'>): void {
     const outcome = { kind: 'unknown' } as const;
     this.#operations.push({ client, key, action, invokedAt, returnedAt: undefined, outcome });
   }
 
   #randomDuration(mean: number): number {
     const duration = this.#random.next() * 2 * mean;
-    return this.#shape.whole === true ? Math.floor(duration) : duration;
+    return this.#shape.integerTimes === true ? Math.floor(duration) : duration;
   }
 
   #randomAction(key: string): Action {
-    if (this.#random.next() < (this.#shape.reads ?? 0.5)) return { kind: 'get', quorum: true };
+    if (this.#random.next() < (this.#shape.readRate ?? 0.5)) return { kind: 'get', quorum: true };
     const { values: valueCount } = this.#shape;
     const value =
       valueCount === undefined ? `v${this.#requestCount}` : `v${this.#random.below(valueCount)}`;
     const lastSeen = this.#lastSeen.get(key);
     const previous =
-      this.#random.below(2) === 0 || lastSeen === undefined || this.#shape.byValue === true
+      this.#random.below(2) === 0 || lastSeen === undefined || this.#shape.compareByValue === true
         ? { value: lastSeen?.value ?? 'v0' }
         : { modifiedIndex: lastSeen.modifiedIndex };
     const roll = this.#random.below(10);

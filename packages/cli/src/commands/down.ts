@@ -1,14 +1,14 @@
 // down, stop and gc: what ends processes, and what removes data.
 import { Cluster, collectGarbage, recoverClusters } from '@corral/cluster';
 import type { ClusterPlan, Garbage } from '@corral/cluster';
-import { ClusterError, shellWord } from '@corral/kit';
+import { ClusterError, shellQuote } from '@corral/kit';
 import type { Hint } from '@corral/kit';
 import type { Context } from '../context/context.js';
 import { show } from '../context/context.js';
 import { folderBytes } from '../context/disk.js';
 import { UsageError } from '../render/error.js';
 import { printObject } from '../render/objects.js';
-import { counted, size } from '../render/table.js';
+import { pluralize, size } from '../render/table.js';
 import { outputForm } from '../options/forms.js';
 import type { CommonOptions } from '../options/forms.js';
 import { clusterName, openCluster, progressOf } from '../options/options.js';
@@ -80,7 +80,7 @@ async function openIfThere(
       details: error.details,
       remedies: [
         ...remedies,
-        `corral down ${shellWord(clusterName(name, flags, context))} --if-exists  # succeed even if it does not exist`,
+        `corral down ${shellQuote(clusterName(name, flags, context))} --if-exists  # succeed even if it does not exist`,
       ],
     });
   }
@@ -101,9 +101,9 @@ async function downOne(cluster: Cluster, flags: DownFlags, context: Context): Pr
     show(
       context,
       dryRun
-        ? `would remove ${counted(nodes.length, 'node')} of ${cluster.name} ` +
+        ? `would remove ${pluralize(nodes.length, 'node')} of ${cluster.name} ` +
             `(${nodes.map((node) => node.name).join(' ')}), ${size(bytes)} in ${cluster.folder}\n`
-        : `removed ${counted(nodes.length, 'node')}${which}, ${size(bytes)} in ${seconds} s; nothing left behind\n`,
+        : `removed ${pluralize(nodes.length, 'node')}${which}, ${size(bytes)} in ${seconds} s; nothing left behind\n`,
     );
   }
   return { name: cluster.name, removed: !dryRun, nodes: nodes.length, bytes };
@@ -157,12 +157,12 @@ export function garbageText(found: Garbage, dryRun: boolean): string {
       : `partly created clusters: ${found.clusters.join(' ')}`;
   const removed = dryRun ? 'would remove' : 'removed';
   const onEngine =
-    found.onEngine === 0 ? '' : `; ${removed} ${counted(found.onEngine, 'Docker resource')}`;
+    found.onEngine === 0 ? '' : `; ${removed} ${pluralize(found.onEngine, 'Docker resource')}`;
   const ofTests =
     found.folders.length === 0
       ? ''
-      : `; ${removed} ${counted(found.folders.length, 'directory', 'directories')} left by killed commands and tests`;
-  const text = `${would} ${counted(found.processes, 'process', 'processes')}${onEngine}${ofTests}; ${folders}\n`;
+      : `; ${removed} ${pluralize(found.folders.length, 'directory', 'directories')} left by killed commands and tests`;
+  const text = `${would} ${pluralize(found.processes, 'process', 'processes')}${onEngine}${ofTests}; ${folders}\n`;
   if (found.undoing.length === 0) return text;
   const names = found.undoing.join(' ');
   return `${text}skipped, because their cluster daemons are already shutting them down: ${names}\n`;

@@ -5,7 +5,7 @@ import { join, relative, resolve } from 'node:path';
 import type { Cluster } from '@corral/cluster';
 import { describeOmission, writers } from '@corral/export';
 import type { ExportedCluster, ExportedFile, Omission } from '@corral/export';
-import { ClusterError, errorMessage, shellWord } from '@corral/kit';
+import { ClusterError, errorMessage, shellQuote } from '@corral/kit';
 import type { Context } from '../context/context.js';
 import { show, tell } from '../context/context.js';
 import { UsageError } from '../render/error.js';
@@ -94,7 +94,7 @@ async function exportDataAlone(flags: ExportFlags, context: Context): Promise<vo
   }
   show(context, `${folder}\n`);
   if (flags.quiet === true) return;
-  const place = shellWord(data);
+  const place = shellQuote(data);
   const start = store === 'etcd' ? `etcd --data-dir ${place}` : `corral up NAME --from ${place}`;
   tell(context, `to start from this data: ${start}\n`);
   tellOmissions(omissions, context);

@@ -3,8 +3,12 @@
 import { nameFlag } from '@corral/cluster';
 import type { Cluster, ClusterStatus, NodeAccess } from '@corral/cluster';
 import { fleetKeyPrefix, withoutFleetctl } from '@corral/cluster/fleet';
-import { readCommandLine, runFleetctl as runProgram, told } from '@corral/fleet/client';
-import type { Reach } from '@corral/fleet/client';
+import {
+  readCommandLine,
+  runFleetctl as runProgram,
+  helpOrVersionText,
+} from '@corral/fleet/client';
+import type { MachineRunner } from '@corral/fleet/client';
 import { ClusterError, systemClock } from '@corral/kit';
 import type { Context } from '../context/context.js';
 import { UsageError } from '../render/error.js';
@@ -78,7 +82,7 @@ function foreignFlag(words: readonly string[]): string | undefined {
 
 async function helpOf(words: readonly string[]): Promise<string | undefined> {
   try {
-    return await told(readCommandLine(words, {}));
+    return await helpOrVersionText(readCommandLine(words, {}));
   } catch {
     // fleetctl tells of the mistake.
     return undefined;
@@ -108,7 +112,7 @@ async function requireFleet(cluster: Cluster, { name }: ClusterStatus): Promise<
 }
 
 /** Programs for the machine of a unit go to its node, whatever that is made of. */
-function reachOf(cluster: Cluster, context: Context): Reach {
+function reachOf(cluster: Cluster, context: Context): MachineRunner {
   const access = async (machineId: string): Promise<NodeAccess> => {
     const node = cluster.plan.nodes.find((one) => one.machineId === machineId);
     if (node === undefined) throw new Error(`machine ${machineId} is not a node of this cluster`);

@@ -6,7 +6,7 @@ import type { Hint } from '@corral/kit';
 import type { Context } from '../context/context.js';
 import { show } from '../context/context.js';
 import { printObject } from '../render/objects.js';
-import { counted } from '../render/table.js';
+import { pluralize } from '../render/table.js';
 import { outputForm } from '../options/forms.js';
 import { openCluster, progressOf } from '../options/options.js';
 import { userOf } from '../options/user.js';
@@ -25,7 +25,7 @@ export async function runReset(
   const status = await progress.during('resetting', cluster.reset({ user }));
   if (form !== 'table') return printObject(context, form, status);
   const seconds = ((performance.now() - begun) / 1000).toFixed(1);
-  const nodes = counted(status.nodes.length, 'node');
+  const nodes = pluralize(status.nodes.length, 'node');
   const keys = status.data === undefined ? 'no keys' : describeData(status.data);
   show(context, `reset ${cluster.name} in ${seconds} s: ${nodes} up, no faults, ${keys}\n`);
 }
@@ -37,7 +37,7 @@ export async function leftInside(cluster: Cluster, { nodes }: ClusterStatus): Pr
   const found = [
     ...broken.map(({ name, state, faults }) => `${name} ${faults.join(' ') || state}`),
     ...(refusal === undefined ? [] : ['keys that could not be listed']),
-    ...(v3Keys === 0 ? [] : [counted(v3Keys, 'v3 key')]),
+    ...(v3Keys === 0 ? [] : [pluralize(v3Keys, 'v3 key')]),
     ...(v2Keys.length === 0
       ? []
       : [`${v2Keys.slice(0, 3).join(' ')}${v2Keys.length > 3 ? ' ...' : ''} in the v2 API`]),

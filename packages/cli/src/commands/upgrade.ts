@@ -1,7 +1,7 @@
 // upgrade: another system for every node, one after the other, and what that will do.
 import { nameFlag } from '@corral/cluster';
 import type { Cluster, PlannedNode, UpgradePlan, UpgradeReport } from '@corral/cluster';
-import { shellWord } from '@corral/kit';
+import { shellQuote } from '@corral/kit';
 import type { Hint } from '@corral/kit';
 import type { Context } from '../context/context.js';
 import { show, tell } from '../context/context.js';
@@ -59,8 +59,8 @@ function during<T>(
 }
 
 function repeated({ to, from }: UpgradeFlags): string {
-  if (to !== undefined) return ` --to ${shellWord(to)}`;
-  return from === undefined ? '' : ` --from ${shellWord(from)}`;
+  if (to !== undefined) return ` --to ${shellQuote(to)}`;
+  return from === undefined ? '' : ` --from ${shellQuote(from)}`;
 }
 
 function describePlan({ nodes, version, underWay, writes, lock }: UpgradePlan): string {

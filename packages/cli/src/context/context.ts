@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Ends } from '@corral/cluster';
-import { escapeControls, ownHome, shellWord } from '@corral/kit';
+import { escapeControls, homeDirectory, shellQuote } from '@corral/kit';
 import type { Hint } from '@corral/kit';
 import pc from 'picocolors';
 import { toAscii } from './terminal.js';
@@ -42,7 +42,8 @@ export function stateHome(environment: Readonly<Record<string, string | undefine
   const own = environment['CORRAL_HOME'];
   if (own !== undefined && own !== '') return own;
   const state = environment['XDG_STATE_HOME'];
-  const base = state === undefined || state === '' ? join(ownHome(), '.local', 'state') : state;
+  const base =
+    state === undefined || state === '' ? join(homeDirectory(), '.local', 'state') : state;
   return join(base, 'corral');
 }
 
@@ -72,7 +73,7 @@ export function pasteable({ environment }: Context, text: string): string {
 function npxBefore(environment: Context['environment']): string {
   const { npm_config_local_prefix: project, npm_config_package: named } = environment;
   // npm puts an empty line between the values of a list.
-  if (named) return `npx -p ${named.split('\n\n').map(shellWord).join(' -p ')} `;
+  if (named) return `npx -p ${named.split('\n\n').map(shellQuote).join(' -p ')} `;
   const has = (path: string): boolean => project !== undefined && existsSync(join(project, path));
   if (!has('node_modules/.bin/corral')) return '';
   return has('packages/cli/bin/corral') ? 'npx ' : 'npx --no-install ';

@@ -1,5 +1,5 @@
 // The values of `--env NAME=TEMPLATE`: a project's own variables for the address of etcd.
-import { shellWord } from '@corral/kit';
+import { shellQuote } from '@corral/kit';
 import { UsageError } from '../render/error.js';
 
 export type EnvTemplate = { readonly name: string; readonly template: string };
@@ -13,7 +13,7 @@ const placeholderPattern = /\{([A-Za-z_][\w-]*)\}/g;
 /** Throws UsageError. */
 export function readEnvTemplates(list: readonly string[] = []): readonly EnvTemplate[] {
   return list.map((text) => {
-    const refusal = (why: string): Error => new UsageError(`--env ${shellWord(text)}: ${why}`);
+    const refusal = (why: string): Error => new UsageError(`--env ${shellQuote(text)}: ${why}`);
     const [, name, template] = /^([^=]+)=([^]*)$/.exec(text) ?? [];
     if (name === undefined || template === undefined) {
       throw refusal("expected NAME=TEMPLATE, such as 'ETCD_ADDRESS={host}:{port}'");

@@ -1,7 +1,7 @@
 // The documentation names examples as if they were in the user's project. They are in the package.
 import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { ClusterError, shellWord } from '@corral/kit';
+import { ClusterError, shellQuote } from '@corral/kit';
 import { packageFolder } from '../context/version.js';
 
 /** Throws ClusterError E_CLOUD_CONFIG, with the cure, for an example that is not in `folder` yet. */
@@ -16,7 +16,7 @@ export function offerExample(file: string, folder = '.'): void {
     'E_CLOUD_CONFIG',
     `${file} is not in the current directory. It ships with Corral; copy the examples here first`,
     {
-      remedies: [`${copy} ${shellWord(join(packageFolder, 'examples'))} .`],
+      remedies: [`${copy} ${shellQuote(join(packageFolder, 'examples'))} .`],
     },
   );
 }

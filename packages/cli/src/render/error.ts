@@ -1,5 +1,5 @@
 // An error for people (id, what happened, what to do) or for programs, and the exit code.
-import { ClusterError, CodedError, errorMessage, exitCodes, shellWord } from '@corral/kit';
+import { ClusterError, CodedError, errorMessage, exitCodes, shellQuote } from '@corral/kit';
 import type { Hint } from '@corral/kit';
 import type { Context } from '../context/context.js';
 import { colours, pasteable, printable, tell } from '../context/context.js';
@@ -97,6 +97,6 @@ function tellDetails(details: Readonly<Record<string, unknown>>, context: Contex
     context.streams.stderr(printable(`  ${file}\n${shown}`));
   }
   if (findings.length === first.length) return;
-  const all: Hint = `to list all: corral cloud-config check ${shellWord(file)}`;
+  const all: Hint = `to list all: corral cloud-config check ${shellQuote(file)}`;
   tell(context, `  ${findings.length - first.length} more not shown; ${all}\n`);
 }

@@ -1,5 +1,5 @@
 // Columns of text, padded to their widest cell; the last one is not. Lines that are wrapped or cut.
-export { counted } from '@corral/kit';
+export { pluralize } from '@corral/kit';
 
 /** With `width` longer lines are cut and end in "…". */
 export function table(rows: readonly (readonly string[])[], width = Infinity): string {

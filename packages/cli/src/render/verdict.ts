@@ -4,7 +4,7 @@ import { reasonOf } from '@corral/cluster/check';
 import type { Judgement } from '@corral/cluster/check';
 import type { Context } from '../context/context.js';
 import { colours } from '../context/context.js';
-import { counted } from './table.js';
+import { pluralize } from './table.js';
 
 /** What is known of a run beside its history; `check run` writes it into the file. */
 export type CheckFacts = {
@@ -108,12 +108,12 @@ export function renderVerdict(
 
 function describeWatch(watch: NonNullable<Judgement['watch']>): string {
   if (watch.kind === 'violation') return `no: watcher ${watch.watcher}, at revision ${watch.index}`;
-  return `yes: ${counted(watch.changes, 'event')}, ${counted(watch.watchers, 'watcher')}`;
+  return `yes: ${pluralize(watch.changes, 'event')}, ${pluralize(watch.watchers, 'watcher')}`;
 }
 
 function describeLocks(locks: NonNullable<Judgement['locks']>): string {
   if (locks.kind === 'violation') return `no: client ${locks.client}`;
-  return `yes: ${counted(locks.holds, 'acquisition')}`;
+  return `yes: ${pluralize(locks.holds, 'acquisition')}`;
 }
 
 /** A wrong answer first; then why the cluster did not recover, which explains what was not proven. */

@@ -1,7 +1,7 @@
 // The cluster of a command: made for it, and gone afterwards.
 import { randomBytes } from 'node:crypto';
 import { Cluster } from '@corral/cluster';
-import { ClusterError, findTool, shellWord } from '@corral/kit';
+import { ClusterError, findTool, shellQuote } from '@corral/kit';
 import type { Context } from '../context/context.js';
 import { tell } from '../context/context.js';
 import { withUsersPath } from '../context/users-path.js';
@@ -35,10 +35,10 @@ export function optionsOf(flags: BootFlags): readonly string[] {
   const given = names.filter((name) => flags[name] !== undefined);
   return [
     ...given.map((name) => `--${name} ${flags[name]}`),
-    ...(flags.from === undefined ? [] : [`--from ${shellWord(flags.from)}`]),
-    ...(flags.set ?? []).map((one) => `--set ${shellWord(one)}`),
+    ...(flags.from === undefined ? [] : [`--from ${shellQuote(flags.from)}`]),
+    ...(flags.set ?? []).map((one) => `--set ${shellQuote(one)}`),
     ...(flags.port ?? []).map((one) => `--port ${one}`),
-    ...(flags.env ?? []).map((one) => `--env ${shellWord(one)}`),
+    ...(flags.env ?? []).map((one) => `--env ${shellQuote(one)}`),
     ...(['tls', 'kubernetes', 'controllers'] as const).flatMap((name) =>
       flags[name] === true ? `--${name}` : [],
     ),

@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { closeSync, openSync, statSync } from 'node:fs';
 import { constants } from 'node:os';
-import { startableWords, systemClock, TooLargeError } from '@corral/kit';
+import { toSpawnableArgs, systemClock, TooLargeError } from '@corral/kit';
 import { outputBytesMax } from '@corral/search';
 import { letGo, programError } from '@corral/cluster';
 import type { Attempt, Inspector } from '@corral/search';
@@ -40,7 +40,7 @@ export async function runCommandUnderTest(
   const from = systemClock.wallTime();
   const begun = systemClock.now();
   // With a group of its own, which is ended as a whole.
-  const [file = '', ...words] = startableWords(command);
+  const [file = '', ...words] = toSpawnableArgs(command);
   const stdout = stdoutFile === undefined ? 'pipe' : openSync(stdoutFile, 'w');
   const child = spawn(file, words, {
     cwd,

@@ -1,7 +1,7 @@
 // The variables by which programs find the cluster that is around them.
 import { join } from 'node:path';
 import type { Cluster } from '@corral/cluster';
-import { withMarks } from '@corral/kit';
+import { withMarkerVariables } from '@corral/kit';
 import { besideProxies } from '../context/proxies.js';
 import type { Environment } from '../context/proxies.js';
 import { withEtcdctlInFront } from './etcdctl-in-front.js';
@@ -30,7 +30,7 @@ export async function environmentIn(
     ...besideProxies(given, cluster.plan, members),
     ...withEtcdctlInFront(given, join(cluster.folder, 'in-front')),
     ETCD_ENDPOINTS: asked.join(','),
-    ...withMarks({ ETCDCTL_ENDPOINTS: asked.join(',') }),
+    ...withMarkerVariables({ ETCDCTL_ENDPOINTS: asked.join(',') }),
     // Tests that were written for `corral try` ask for it.
     CORRAL_DIRECT_ENDPOINTS: asked.join(','),
     ETCDCTL_API: '3',

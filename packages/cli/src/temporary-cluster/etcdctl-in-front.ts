@@ -4,7 +4,7 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { delimiter, join, resolve } from 'node:path';
-import { findTool, shellWord } from '@corral/kit';
+import { findTool, shellQuote } from '@corral/kit';
 import type { Environment } from '../context/proxies.js';
 
 const flags = ['endpoints', 'cacert', 'cert', 'key'];
@@ -34,7 +34,7 @@ function scriptFor(real: string, dropsApi: boolean): string {
     const name = `ETCDCTL_${flag.toUpperCase()}`;
     return `  --${flag} | --${flag}=*) [ "$${name}" != "$CORRAL_${name}" ] || unset ${name} ;;\n`;
   });
-  const etcdctl = shellWord(real);
+  const etcdctl = shellQuote(real);
   return `#!/bin/sh\nfor word; do case $word in\n  --) break ;;\n${cases.join('')}esac; done\n${api}${memberChoice(etcdctl)}exec ${etcdctl} "$@"\n`;
 }
 

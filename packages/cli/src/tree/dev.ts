@@ -1,5 +1,5 @@
 // The words of `corral dev`; what it does is in commands/dev.ts.
-import { componentWords } from '@corral/kit/own-programs';
+import { componentLabels } from '@corral/kit/own-programs';
 import type { Command } from 'commander';
 import type { DevFlags } from '../commands/dev.js';
 import type { Context } from '../context/context.js';
@@ -11,7 +11,7 @@ export function addDev(program: Command, context: Context, exit: (code: number) 
       program
         .command('dev')
         .description('build a component from the working tree and roll it out to the running nodes')
-        .argument('[component]', componentWords.join(', '))
+        .argument('[component]', componentLabels.join(', '))
         .argument('[nodes...]', 'node names or roles (default: all nodes that run the component)')
         .option('-w, --watch', 'rebuild and roll out whenever a source file changes, until Ctrl-C')
         .option('--reset', 'restore the installed code: dev --reset [component] [nodes...]')

@@ -1,5 +1,5 @@
 // Remedies where a command names a cluster that is not there, but a node or nearly a cluster.
-import { asGiven } from '@corral/kit';
+import { uncheckedRemedy } from '@corral/kit';
 import type { ClusterError, Remedy } from '@corral/kit';
 import { nameFlag } from '@corral/cluster';
 import type { MeantCluster } from '@corral/cluster';
@@ -31,7 +31,7 @@ export function withMeantCluster(
   const clusters = command === 'down' ? [] : [...nodeOf, ...near];
   const meant = isNode
     ? nodeOf.map((cluster): Remedy => `corral node ${verb} ${name ?? ''}${nameFlag(cluster)}`)
-    : clusters.map((cluster) => asGiven(`corral ${lineOf(given.with(at, cluster))}`));
+    : clusters.map((cluster) => uncheckedRemedy(`corral ${lineOf(given.with(at, cluster))}`));
   const remedies = at === -1 ? withName(command, given, known) : meant;
   return error.withRemedies([...remedies, ...error.remedies]);
 }
@@ -47,5 +47,5 @@ function withName(
   const rest = given.slice(words.length);
   return known
     .slice(0, 3)
-    .map((cluster) => asGiven(`corral ${lineOf([...words, '-n', cluster, ...rest])}`));
+    .map((cluster) => uncheckedRemedy(`corral ${lineOf([...words, '-n', cluster, ...rest])}`));
 }

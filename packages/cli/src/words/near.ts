@@ -1,5 +1,5 @@
 // What was probably meant: known words near to a wrong one.
-import { typingMistakes } from '@corral/kit';
+import { editDistance } from '@corral/kit';
 import type { Command } from 'commander';
 import type { Context } from '../context/context.js';
 import { commandHere, lineOf, optionHere } from './other-words.js';
@@ -95,7 +95,7 @@ function bare(word: string): string {
 
 /** Of a long word also from the beginning alone: it may be mistyped and cut short. */
 function farness(wrong: string, right: string): number {
-  const whole = typingMistakes(wrong, right);
+  const whole = editDistance(wrong, right);
   if (wrong.length < 4) return whole;
-  return Math.min(whole, typingMistakes(wrong, right.slice(0, wrong.length)));
+  return Math.min(whole, editDistance(wrong, right.slice(0, wrong.length)));
 }

@@ -1,5 +1,5 @@
 // Words that people bring from etcdctl, kubectl, docker and kind, and what does the same here.
-import { shellWord } from '@corral/kit';
+import { shellQuote } from '@corral/kit';
 import type { Context } from '../context/context.js';
 
 /**
@@ -110,7 +110,7 @@ export function optionHere(
 }
 
 export function lineOf(words: readonly string[]): string {
-  return words.map(shellWord).join(' ');
+  return words.map(shellQuote).join(' ');
 }
 
 /** Takes out Corral's own options, which may stand anywhere, with their values. */

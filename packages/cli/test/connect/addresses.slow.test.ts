@@ -3,7 +3,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { Cluster } from '@corral/cluster';
-import { tellNotTested } from '@corral/kit/testing';
+import { reportNotTested } from '@corral/kit/testing';
 import { freePort } from '@corral/witness';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
 import { asProcess, inProcess, newHome } from '../run.js';
@@ -16,7 +16,7 @@ const corral = (...words: readonly string[]): Promise<Ran> => asProcess(words, {
 const hasIpv6 = Object.values(networkInterfaces()).some((all) =>
   all?.some(({ address }) => address === '::1'),
 );
-if (!hasIpv6) tellNotTested('--port at ::1 is not tested here: the machine lacks that address');
+if (!hasIpv6) reportNotTested('--port at ::1 is not tested here: the machine lacks that address');
 const otherHost = hasIpv6 ? '[::1]' : '127.0.0.1';
 
 describe('before a cluster boots', () => {

@@ -1,5 +1,5 @@
 // The ports that a search holds, and gives up for a suite's own etcd.
-import { Listener, localhostAt } from '@corral/kit';
+import { Listener, localhostAddresses } from '@corral/kit';
 import { freePort } from '@corral/witness';
 import type { Witness } from '@corral/witness';
 import { expect, it, onTestFinished } from 'vitest';
@@ -15,13 +15,13 @@ it('the end of an outage does not take back a port that was yielded; the next ru
 
   ports.yield(port);
   await served[0]!.reopen();
-  const suites = await Listener.open(localhostAt(port));
+  const suites = await Listener.open(localhostAddresses(port));
   expect(await ports.isFree(port)).toBe(false);
   suites.close();
   await ports.reopen();
 
   expect(served).toHaveLength(2);
-  await expect(Listener.open(localhostAt(port))).rejects.toThrow('EADDRINUSE');
+  await expect(Listener.open(localhostAddresses(port))).rejects.toThrow('EADDRINUSE');
 });
 
 it('refuses a host without a port, at which the tests might find another etcd', async () => {
@@ -30,7 +30,7 @@ it('refuses a host without a port, at which the tests might find another etcd', 
 
 it('does not recommend corral up for a port that is in use', async () => {
   const port = await freePort();
-  const other = await Listener.open(localhostAt(port));
+  const other = await Listener.open(localhostAddresses(port));
   onTestFinished(() => other.close());
 
   await expect(LocalPorts.take([port])).rejects.toMatchObject({

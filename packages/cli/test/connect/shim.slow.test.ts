@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isAlive } from '@corral/kit';
-import { tellNotTested } from '@corral/kit/testing';
+import { reportNotTested } from '@corral/kit/testing';
 import { freePort } from '@corral/witness';
 import { afterAll, expect, it } from 'vitest';
 import { asProcess, newHome } from '../run.js';
@@ -12,7 +12,7 @@ import type { Report } from './support.js';
 const home = newHome(afterAll);
 const hasEtcd = existsSync('/usr/bin/etcd');
 if (!hasEtcd)
-  tellNotTested('the shim with --store etcd is not tested here: apt-get install etcd-server');
+  reportNotTested('the shim with --store etcd is not tested here: apt-get install etcd-server');
 
 const starting = `const start = (words, more = {}) => {
   const options = { cwd: mkdtempSync('${home}/server-'), env: { ...env, ...more }, detached: true, stdio: 'ignore' };

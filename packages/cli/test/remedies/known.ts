@@ -1,8 +1,8 @@
 // What a case is: an error or a hint in a state in which it recommends a command, and the command is tried.
-import type { Advice } from '@corral/kit';
+import type { CommandTemplate } from '@corral/kit';
 
 /** `Tried` are the commands of a list of cases, which the compiler compares with the table of remedies. */
-export type Case<Tried extends Advice = Advice> = {
+export type Case<Tried extends CommandTemplate = CommandTemplate> = {
   /** The command that is recommended, as the table has it: `corral node start *`. */
   readonly advice: Tried;
   /** How it is printed, where another line fits, too. */
@@ -40,7 +40,7 @@ export type Case<Tried extends Advice = Advice> = {
 };
 
 /** Keeps which commands the cases try, for the compiler. */
-export function listCases<Tried extends Advice>(
+export function listCases<Tried extends CommandTemplate>(
   cases: readonly Case<Tried>[],
 ): readonly Case<Tried>[] {
   return cases;

@@ -1,6 +1,6 @@
 // Commands that are recommended and that no test can give in the state in which they are, with the reason. The
 // compiler refuses one that a case tries, and misses each that has neither.
-import type { Advice } from '@corral/kit';
+import type { CommandTemplate } from '@corral/kit';
 import type { containerCases } from './container-cases.js';
 import type { processCases } from './process-cases.js';
 
@@ -13,7 +13,7 @@ const full = 'a disk, all ports or all networks of this machine would have to be
 const between = 'something would have to break between two steps of one command';
 const elsewhere = 'other tests try them, or what they consist of';
 
-export const notTried: Readonly<Record<Exclude<Advice, Tried>, string>> = {
+export const notTried: Readonly<Record<Exclude<CommandTemplate, Tried>, string>> = {
   'corral run *': elsewhere,
   'corral try *': elsewhere,
   'cd * && npm ci*': machine,

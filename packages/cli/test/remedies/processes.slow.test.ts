@@ -1,6 +1,6 @@
 // Each command that an error on process nodes recommends mends the state that raised the error.
 import { join } from 'node:path';
-import { tellNotTested } from '@corral/kit/testing';
+import { reportNotTested } from '@corral/kit/testing';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { newHome } from '../run.js';
 import { notTried } from './not-tried.js';
@@ -17,7 +17,7 @@ for (const why of new Set(Object.values(notTried))) {
   const commands = Object.entries(notTried).flatMap(([one, reason]) =>
     reason === why ? [one] : [],
   );
-  tellNotTested(`recommended by errors, and not tried, since ${why}: ${commands.join('; ')}`);
+  reportNotTested(`recommended by errors, and not tried, since ${why}: ${commands.join('; ')}`);
 }
 
 beforeAll(async () => {

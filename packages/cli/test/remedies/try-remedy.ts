@@ -2,7 +2,7 @@
 import { execFile } from 'node:child_process';
 import { existsSync, mkdirSync, symlinkSync } from 'node:fs';
 import { join, parse } from 'node:path';
-import { tellNotTested } from '@corral/kit/testing';
+import { reportNotTested } from '@corral/kit/testing';
 import { expect } from 'vitest';
 import { asProcess, environmentOf, inProcess, launcher } from '../run.js';
 import type { Ran } from '../run.js';
@@ -41,7 +41,7 @@ async function tryIn(one: Case, scene: Scene): Promise<void> {
   const { shell, shows, meanwhile } = one;
   const raised = await raise(one, scene);
   if (one.unless !== undefined && raised.code === 0) {
-    tellNotTested(`${one.advice}: ${one.unless}`);
+    reportNotTested(`${one.advice}: ${one.unless}`);
     return;
   }
   const output = `${raised.stdout}${raised.stderr}`;

@@ -1,6 +1,6 @@
 // Numbers with what they count.
 import { describe, expect, it } from 'vitest';
-import { counted } from '../../src/render/table.js';
+import { pluralize } from '../../src/render/table.js';
 
 describe('a number of things', () => {
   it.each([
@@ -8,11 +8,11 @@ describe('a number of things', () => {
     [1, '1 node'],
     [2, '2 nodes'],
   ])('%i is said as "%s"', (count, text) => {
-    expect(counted(count, 'node')).toBe(text);
+    expect(pluralize(count, 'node')).toBe(text);
   });
 
   it('has the plural of its noun', () => {
-    expect([1, 2].map((count) => counted(count, 'process', 'processes'))).toEqual([
+    expect([1, 2].map((count) => pluralize(count, 'process', 'processes'))).toEqual([
       '1 process',
       '2 processes',
     ]);

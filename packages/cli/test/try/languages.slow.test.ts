@@ -3,7 +3,7 @@
 import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { tellNotTested } from '@corral/kit/testing';
+import { reportNotTested } from '@corral/kit/testing';
 import { afterAll, describe, expect, it } from 'vitest';
 import { inProcess, newHome } from '../run.js';
 
@@ -77,7 +77,7 @@ async function tryIn(
 
 describe.each(Object.keys(languages))('a service in %s', (language) => {
   const { isHere, needs } = languages[language] as Language;
-  if (!isHere()) tellNotTested(`corral try with ${language} is not tested here: ${needs}`);
+  if (!isHere()) reportNotTested(`corral try with ${language} is not tested here: ${needs}`);
 
   it.runIf(isHere())(
     'that loses a job when an answer is lost is found out',

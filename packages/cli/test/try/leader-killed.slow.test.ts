@@ -1,7 +1,7 @@
 // `corral try` with the death of a leader, for a program that knows one address of three, and for one that knows all.
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { tellNotTested } from '@corral/kit/testing';
+import { reportNotTested } from '@corral/kit/testing';
 import { afterAll, expect, it } from 'vitest';
 import { inProcess, newHome } from '../run.js';
 
@@ -25,7 +25,7 @@ type Report = { readonly findings: readonly object[]; readonly survived: readonl
 
 const hasEtcd = existsSync('/usr/bin/etcd');
 if (!hasEtcd)
-  tellNotTested('corral try --store etcd is not tested here: apt-get install etcd-server');
+  reportNotTested('corral try --store etcd is not tested here: apt-get install etcd-server');
 
 it.each([
   [1, 'findings', 'corral'],

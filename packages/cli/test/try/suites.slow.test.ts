@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { tellNotTested } from '@corral/kit/testing';
+import { reportNotTested } from '@corral/kit/testing';
 import { freePort } from '@corral/witness';
 import { afterAll, expect, it } from 'vitest';
 import { inProcess, newHome } from '../run.js';
@@ -68,7 +68,7 @@ it('finds the bug of a library, and nothing in the errors that it passes up', as
 const isolated = 'ip link set lo up && exec "$@"';
 const canIsolate = spawnSync('unshare', ['-n', 'sh', '-c', isolated, '-', 'true']).status === 0;
 if (!canIsolate)
-  tellNotTested('corral try does not take port 2379 here: that needs a network namespace');
+  reportNotTested('corral try does not take port 2379 here: that needs a network namespace');
 
 it.runIf(canIsolate)(
   'takes port 2379 by itself, and exits with 0 where errors are only passed up',
@@ -115,7 +115,7 @@ const hasTooz = ['tooz', 'etcd3', 'testtools', 'fixtures'].every((name) =>
   existsSync(`/usr/lib/python3/dist-packages/${name}`),
 );
 if (!hasTooz) {
-  tellNotTested(
+  reportNotTested(
     'tooz is not searched here: apt-get install python3-tooz python3-etcd3 python3-testtools python3-fixtures',
   );
 }

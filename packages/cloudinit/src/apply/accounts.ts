@@ -13,7 +13,7 @@ export interface RootFiles {
    */
   write(path: string, text: string, mode: number, owner?: string): unknown;
   /** Leaves an existing directory unchanged. */
-  makeFolder(path: string, mode: number, owner?: string): void;
+  makeDir(path: string, mode: number, owner?: string): void;
   /** Returns the sorted entry names, or an empty list if the directory does not exist. */
   list(path: string): readonly string[];
 }
@@ -26,7 +26,7 @@ const defaultGroup =
 
 /** Creates the user, or sets the password of one that exists. Throws CloudinitError E_APPLY. */
 export function ensureUser(files: RootFiles, user: UserConfig): 'created' | 'exists' {
-  checkFields(user);
+  validateUserFields(user);
   const passwd = parseTable(files.read('/etc/passwd') ?? defaultPasswd);
   if (passwd.has(user.name)) {
     if (user.passwd !== '') setPassword(files, user.name, user.passwd);
@@ -59,7 +59,7 @@ export function ensureUser(files: RootFiles, user: UserConfig): 'created' | 'exi
   files.write('/etc/passwd', formatTable(passwd.set(user.name, line)), 0o644);
   files.write('/etc/group', formatTable(groups), 0o644);
   setPassword(files, user.name, user.passwd === '' ? '*' : user.passwd);
-  if (!user.noCreateHome) files.makeFolder(home, 0o755, `${id}:${gid ?? 100}`);
+  if (!user.noCreateHome) files.makeDir(home, 0o755, `${id}:${gid ?? 100}`);
   return 'created';
 }
 
@@ -75,8 +75,8 @@ export function authorizeKeys(
   const owner = uid === '' ? '' : `${uid}:${gid}`;
   const sshDir = posix.join('/', home, '.ssh');
   const text = `${keys.map((key) => key.trim()).join('\n')}\n`;
-  files.makeFolder(sshDir, 0o700, owner);
-  files.makeFolder(`${sshDir}/authorized_keys.d`, 0o700, owner);
+  files.makeDir(sshDir, 0o700, owner);
+  files.makeDir(`${sshDir}/authorized_keys.d`, 0o700, owner);
   files.write(`${sshDir}/authorized_keys.d/${keyName}`, text, 0o600, owner);
   const keySetNames = files.list(`${sshDir}/authorized_keys.d`);
   const keySets = keySetNames.map(
@@ -119,7 +119,7 @@ function resolveHomeDir(user: UserConfig): string {
 }
 
 /** Rejects field values that would corrupt a line of passwd or shadow, or inject another account. */
-export function checkFields(user: UserConfig): void {
+export function validateUserFields(user: UserConfig): void {
   if (!/^[A-Za-z_][A-Za-z0-9_.-]{0,31}\$?$/.test(user.name)) {
     throw createUserError(user, `invalid user name '${user.name}'`);
   }

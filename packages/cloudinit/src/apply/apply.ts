@@ -4,7 +4,7 @@ import { errorMessage } from '@corral/kit';
 import type { Logger } from '@corral/kit';
 import { UnitError } from '@corral/units';
 import { CloudinitError } from '../read/errors.js';
-import { authorize, importKeys, whose } from './keys.js';
+import { authorize, importKeys, describeKeySource } from './keys.js';
 import type { FetchKeys } from './keys.js';
 import type { Step } from './plan.js';
 import type { Target } from './target.js';
@@ -146,11 +146,13 @@ async function applyKeyImport(
 ): Promise<void> {
   if (fetchKeys === undefined) {
     const linePrefix = step.line === undefined ? '' : `line ${step.line}: `;
-    problems.push(`${linePrefix}SSH keys of ${whose(step.from)} are not fetched for this node`);
+    problems.push(
+      `${linePrefix}SSH keys of ${describeKeySource(step.from)} are not fetched for this node`,
+    );
     return;
   }
   problems.push(...(await importKeys(step, target, fetchKeys)));
-  lines.push(`Authorized SSH keys of ${whose(step.from)} for ${step.user} user`);
+  lines.push(`Authorized SSH keys of ${describeKeySource(step.from)} for ${step.user} user`);
 }
 
 async function enableUnit(

@@ -1,2 +1,2 @@
 /** This directory exists on every CoreOS machine and on hardly any other, so it identifies CoreOS. */
-export const coreosFolder = '/usr/share/coreos';
+export const coreosDir = '/usr/share/coreos';

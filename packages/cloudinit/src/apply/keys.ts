@@ -1,7 +1,7 @@
 // Authorizes users' SSH keys, both those listed in the user-data and those fetched from GitHub or a
 // URL.
 import { errorMessage, withoutPassword } from '@corral/kit';
-import { whyNoKey } from '../check/ssh-key.js';
+import { findSshKeyProblem } from '../check/ssh-key.js';
 import type { KeySource } from '../config/cloud-config.js';
 import { CloudinitError } from '../read/errors.js';
 import type { Step } from './plan.js';
@@ -18,7 +18,7 @@ export async function authorize(
 ): Promise<readonly string[]> {
   await target.authorizeKeys(user, keys, keySetName);
   return keys.flatMap((key) => {
-    const reason = whyNoKey(key);
+    const reason = findSshKeyProblem(key);
     return reason === undefined ? [] : [`SSH key of user ${user} is not valid: ${reason}`];
   });
 }
@@ -38,11 +38,11 @@ export async function importKeys(
     return await authorize(user, await fetchKeys(source), target, keySetName);
   } catch (error) {
     const linePrefix = line === undefined ? '' : `line ${line}: `;
-    const message = `${linePrefix}cannot import SSH keys for user '${user}' from ${whose(source)}: ${errorMessage(error)}`;
+    const message = `${linePrefix}cannot import SSH keys for user '${user}' from ${describeKeySource(source)}: ${errorMessage(error)}`;
     throw new CloudinitError('E_APPLY', message, { cause: error });
   }
 }
 
-export function whose(source: KeySource): string {
+export function describeKeySource(source: KeySource): string {
   return source.kind === 'github' ? `GitHub user ${source.user}` : withoutPassword(source.url);
 }

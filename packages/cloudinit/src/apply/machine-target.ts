@@ -5,17 +5,17 @@
 import { existsSync, lstatSync, readdirSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
-import { lastLine, runProgram, systemctlUnits } from '@corral/units';
-import type { Run } from '@corral/units';
+import { lastLine, runProgram, systemctlUnitManager } from '@corral/units';
+import type { ProgramRunner } from '@corral/units';
 import type { UserConfig } from '../config/cloud-config.js';
 import { CloudinitError } from '../read/errors.js';
-import { checkFields } from './accounts.js';
+import { validateUserFields } from './accounts.js';
 import { rootTarget } from './root-target.js';
 import type { Target } from './target.js';
 
 export type MachineTargetOptions = {
   readonly sshKeyName?: string;
-  readonly run?: Run;
+  readonly run?: ProgramRunner;
   /** The machine's root directory. Tests override it. */
   readonly root?: string;
   /** Returns the kernel's current hostname. */
@@ -30,7 +30,7 @@ export function machineTarget(options: MachineTargetOptions): Target {
   const { sshKeyName } = options;
   const fileTarget = rootTarget({
     root,
-    units: systemctlUnits(run),
+    units: systemctlUnitManager(run),
     ...(sshKeyName === undefined ? {} : { sshKeyName }),
   });
   return {
@@ -71,8 +71,8 @@ export function machineTarget(options: MachineTargetOptions): Target {
 }
 
 /** Runs useradd(8), or chpasswd(8) if the user exists. The arguments are in the same order as in the original. */
-async function ensureUser(user: UserConfig, run: Run): Promise<'created' | 'exists'> {
-  checkFields(user);
+async function ensureUser(user: UserConfig, run: ProgramRunner): Promise<'created' | 'exists'> {
+  validateUserFields(user);
   const exists = (await run('id', ['-u', '--', user.name])).code === 0;
   if (exists) {
     if (user.passwd === '') return 'exists';

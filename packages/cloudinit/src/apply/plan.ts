@@ -10,7 +10,7 @@ import type {
   UnitConfig,
   UserConfig,
 } from '../config/cloud-config.js';
-import { contentDecoder } from '../read/content.js';
+import { createContentDecoder } from '../read/content.js';
 import { CloudinitError } from '../read/errors.js';
 import type { NetworkFiles } from '../netconf/index.js';
 import { commandPattern, strategyPattern } from '../config/schema.js';
@@ -85,7 +85,7 @@ export function planCloudConfig(
       ...withLine(lines.get('ssh_authorized_keys'), [{ kind: 'ssh-keys', user: 'core', keys }]),
     );
   }
-  const decode = contentDecoder();
+  const decode = createContentDecoder();
   const filePlanners = config.writeFiles.map(
     (file) => () => withLine(file.line, [planFile(file, decode)]),
   );
@@ -140,7 +140,7 @@ function planImports({ name, keySources }: UserConfig): Step[] {
   return keySources.map((from) => ({ kind: 'import-keys', user: name, from }));
 }
 
-function planFile(file: FileConfig, decode: ReturnType<typeof contentDecoder>): Step {
+function planFile(file: FileConfig, decode: ReturnType<typeof createContentDecoder>): Step {
   const path = posix.normalize(`/${file.path}`);
   if (path.endsWith('/')) {
     const location = `line ${file.line}: "${file.path}"`;

@@ -15,13 +15,13 @@ import {
 import { renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { TooLargeError, errorMessage, readLimitedSync, systemErrorCode } from '@corral/kit';
-import { enableUnit, isFileName, isThere, resolveBelow } from '@corral/units';
+import { enableUnit, isFileName, pathExists, resolveInRoot } from '@corral/units';
 import type { UnitSetup } from '@corral/units';
 import { authorizeKeys, ensureUser, ownerIds } from './accounts.js';
 import type { RootFiles } from './accounts.js';
 import { CloudinitError } from '../read/errors.js';
 import { limits } from '../read/limits.js';
-import { coreosFolder } from './coreos-folder.js';
+import { coreosDir } from './coreos-folder.js';
 import type { Target } from './target.js';
 
 export type RootTargetOptions = {
@@ -60,7 +60,7 @@ export function rootTarget(options: RootTargetOptions): Target {
       Promise.resolve({ problem: files.write(path, bytes, mode, owner) }),
     readText: (path) => Promise.resolve(files.read(path)),
     mask(path) {
-      const target = files.place(path);
+      const target = files.preparePath(path);
       rmSync(target, { recursive: true, force: true });
       symlinkSync('/dev/null', target);
       return Promise.resolve();
@@ -92,7 +92,7 @@ function isNonCoreosSystemRoot(root: string): boolean {
   return (
     rootStats.dev === systemRootStats.dev &&
     rootStats.ino === systemRootStats.ino &&
-    !existsSync(coreosFolder)
+    !existsSync(coreosDir)
   );
 }
 
@@ -106,7 +106,7 @@ class DirectoryFiles implements RootFiles {
 
   read(path: string): string | undefined {
     try {
-      return readLimitedSync(resolveBelow(this.#root, path), limits.unpackedBytes).toString();
+      return readLimitedSync(resolveInRoot(this.#root, path), limits.unpackedBytes).toString();
     } catch (error) {
       if (systemErrorCode(error) === 'ENOENT') return undefined;
       if (!(error instanceof TooLargeError)) throw error;
@@ -115,13 +115,13 @@ class DirectoryFiles implements RootFiles {
   }
 
   list(path: string): readonly string[] {
-    const dir = resolveBelow(this.#root, path);
-    return isThere(dir) ? readdirSync(dir).sort() : [];
+    const dir = resolveInRoot(this.#root, path);
+    return pathExists(dir) ? readdirSync(dir).sort() : [];
   }
 
-  makeFolder(path: string, mode: number, owner = ''): void {
-    const dir = join(this.place(path));
-    if (isThere(dir)) return;
+  makeDir(path: string, mode: number, owner = ''): void {
+    const dir = join(this.preparePath(path));
+    if (pathExists(dir)) return;
     mkdirSync(dir, { mode });
     chmodSync(dir, mode);
     if (owner !== '') this.#changeOwner(dir, owner);
@@ -131,8 +131,8 @@ class DirectoryFiles implements RootFiles {
    * Resolves `path` under the root and creates its missing parent directories (mode 0755). Throws
    * if a parent is not a directory.
    */
-  place(path: string): string {
-    const target = resolveBelow(this.#root, path, { followLast: false });
+  preparePath(path: string): string {
+    const target = resolveInRoot(this.#root, path, { followLast: false });
     if (target === this.#root) {
       throw new CloudinitError('E_APPLY', `${path === '' ? '""' : path} is not a file path`);
     }
@@ -140,7 +140,7 @@ class DirectoryFiles implements RootFiles {
     const relativeDir = dirname(target).slice(this.#root.length);
     for (const segment of relativeDir.split('/').filter((name) => name !== '')) {
       dir = join(dir, segment);
-      if (!isThere(dir)) {
+      if (!pathExists(dir)) {
         mkdirSync(dir, { mode: 0o755 });
         chmodSync(dir, 0o755);
       } else if (!lstatSync(dir).isDirectory()) {
@@ -157,7 +157,7 @@ class DirectoryFiles implements RootFiles {
    * set.
    */
   write(path: string, bytes: Buffer | string, mode: number, owner = ''): string | undefined {
-    const target = this.place(path);
+    const target = this.preparePath(path);
     if (owner === '' && isUpToDate(target, bytes, mode)) return undefined;
     this.#tempFileCount += 1;
     const name = `cloudinit-temp${process.pid}-${this.#tempFileCount}`;
@@ -220,11 +220,11 @@ function shortenPathInMessage(message: string, path: string): string {
 }
 
 function unmask(root: string, path: string): 'done' | 'refused' {
-  const unitPath = resolveBelow(root, path, { followLast: false });
-  if (!isThere(unitPath)) return 'done';
+  const unitPath = resolveInRoot(root, path, { followLast: false });
+  if (!pathExists(unitPath)) return 'done';
   const stats = lstatSync(unitPath);
   const isMask = stats.isSymbolicLink()
-    ? resolveBelow(root, path) === join(root, 'dev/null')
+    ? resolveInRoot(root, path) === join(root, 'dev/null')
     : stats.isCharacterDevice() || (stats.isFile() && stats.size === 0);
   if (!isMask) return 'refused';
   rmSync(unitPath);

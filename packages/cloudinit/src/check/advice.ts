@@ -3,45 +3,45 @@
 import type { Discovery } from '../config/discovery.js';
 import { etcd2Section } from '../config/etcd-settings.js';
 import type { CloudConfig } from '../config/cloud-config.js';
-import { placeholderIn } from '../config/placeholders.js';
-import { entryOf, valueOf } from '../read/tree.js';
+import { findPlaceholder } from '../config/placeholders.js';
+import { getEntry, getValue } from '../read/tree.js';
 import type { MapEntry, TreeNode } from '../read/tree-node.js';
 import { adviseOnDocument } from './document-advice.js';
-import { byPlace } from './findings.js';
+import { compareByPosition } from './findings.js';
 import type { Advice, Finding } from './findings.js';
 import { adviseOnItems } from './item-advice.js';
 import { rules } from './rules.js';
 import { Source } from './source.js';
-import { adviseOnStore } from './store-advice.js';
-import { partsOf } from './store-urls.js';
+import { adviseOnEtcd2 } from './store-advice.js';
+import { splitCommaList } from './store-urls.js';
 import { adviseOnUnits } from './unit-advice.js';
 import { adviseOnUnitTexts } from './unit-text-advice.js';
 import { adviseOnValues } from './value-advice.js';
 
 /** Returns the findings sorted by source position. */
-export function adviseOn(root: TreeNode, config: CloudConfig, text: string): Finding[] {
+export function collectAdvice(root: TreeNode, config: CloudConfig, text: string): Finding[] {
   const source = new Source(text);
-  const coreos = valueOf(root, 'coreos');
+  const coreos = getValue(root, 'coreos');
   const advice = [
     ...adviseOnDocument(root, source),
     ...adviseOnDiscovery(config.discovery, source),
     ...adviseOnOldEtcd(coreos, config),
     ...adviseOnStart(coreos, config),
-    ...adviseOnSection(entryOf(coreos, 'fleet'), 'fleet.service', text),
-    ...adviseOnSection(entryOf(coreos, 'flannel'), 'flanneld.service', text),
-    ...adviseOnStore(root, source),
-    ...adviseOnMetadata(valueOf(coreos, 'fleet'), source),
+    ...adviseOnSection(getEntry(coreos, 'fleet'), 'fleet.service', text),
+    ...adviseOnSection(getEntry(coreos, 'flannel'), 'flanneld.service', text),
+    ...adviseOnEtcd2(root, source),
+    ...adviseOnMetadata(getValue(coreos, 'fleet'), source),
     ...adviseOnValues(root, source),
     ...adviseOnItems(root),
     ...adviseOnUnits(root, text),
     ...adviseOnUnitTexts(root, source),
   ];
   return advice
-    .map(({ rule, at: position, message, hint }): Finding => {
+    .map(({ rule, position, message, hint }): Finding => {
       const location = { ...position, referenceLine: position.line };
       return { rule, severity: rules[rule].severity, ...location, message, hint };
     })
-    .sort(byPlace);
+    .sort(compareByPosition);
 }
 
 /** Reports a missing or unfilled discovery URL. `corral up` fills it in, but other machines need a real one. */
@@ -49,9 +49,9 @@ function adviseOnDiscovery(discovery: Discovery, source: Source): Advice[] {
   const hintPrefix = 'Corral fills this in for its own clusters; other machines need';
   if (discovery.kind === 'unfilled') {
     const { line, column, value, problem } = discovery;
-    const position = source.partOf({ at: { line, column } }, placeholderIn(value) ?? value);
+    const position = source.locate({ position: { line, column } }, findPlaceholder(value) ?? value);
     const hint = `${hintPrefix} a URL from a discovery service's /new?size=3`;
-    return [{ rule: 'unfilled-discovery', at: position, message: problem, hint }];
+    return [{ rule: 'unfilled-discovery', position, message: problem, hint }];
   }
   if (discovery.kind !== 'missing') return [];
   const { line, column } = discovery;
@@ -64,28 +64,28 @@ function adviseOnDiscovery(discovery: Discovery, source: Source): Advice[] {
   const hint = /^\S+:\s+#/.test(sourceText)
     ? '"#" starts a comment: replace it with a URL'
     : `${hintPrefix} discovery: URL`;
-  return [{ rule: 'no-discovery', at: { line, column }, message, hint }];
+  return [{ rule: 'no-discovery', position: { line, column }, message, hint }];
 }
 
 function adviseOnOldEtcd(coreos: TreeNode | undefined, config: CloudConfig): Advice[] {
-  const section = entryOf(coreos, 'etcd');
+  const section = getEntry(coreos, 'etcd');
   if (section === undefined || config.etcd.length === 0) return [];
-  const position = section.keyAt;
+  const position = section.keyPosition;
   const summary = 'these settings are for etcd 0.4, but Corral runs only etcd2';
   if (!config.isForOldEtcd) {
     return [
-      { rule: 'old-etcd', at: position, message: `${summary}: the etcd2 section is used instead` },
+      { rule: 'old-etcd', position, message: `${summary}: the etcd2 section is used instead` },
     ];
   }
   const hint = ['write instead:', ...etcd2Section(config.etcd2)].join('\n');
   return [
-    { rule: 'old-etcd', at: position, message: `${summary}, so they are translated for it`, hint },
+    { rule: 'old-etcd', position, message: `${summary}, so they are translated for it`, hint },
   ];
 }
 
 /** On CoreOS, a section never starts its service. A Corral node starts etcd2 anyway. */
 function adviseOnStart(coreos: TreeNode | undefined, config: CloudConfig): Advice[] {
-  const section = entryOf(coreos, config.isForOldEtcd ? 'etcd' : 'etcd2');
+  const section = getEntry(coreos, config.isForOldEtcd ? 'etcd' : 'etcd2');
   const isStarted = config.units.some(
     ({ name, command, enable }) =>
       /^etcd2?\.service$/.test(name) && (enable || /start/.test(command)),
@@ -93,7 +93,7 @@ function adviseOnStart(coreos: TreeNode | undefined, config: CloudConfig): Advic
   if (section === undefined || config.etcd2.length === 0 || isStarted) return [];
   const message = 'no unit starts etcd2: Corral nodes start it anyway, but other machines do not';
   const hint = 'add to units:\n    - name: etcd2.service\n      command: start';
-  return [{ rule: 'not-started', at: section.keyAt, message, hint }];
+  return [{ rule: 'not-started', position: section.keyPosition, message, hint }];
 }
 
 /** Stays silent if the unit name appears anywhere in the text, because another unit or a script may start it. */
@@ -102,13 +102,13 @@ function adviseOnSection(section: MapEntry | undefined, unit: string, text: stri
   if (section === undefined || isEmpty || text.includes(unit)) return [];
   const message = `nothing starts ${unit}: these settings have no effect`;
   const hint = `add to units:\n    - name: ${unit}\n      command: start`;
-  return [{ rule: 'not-started', at: section.keyAt, message, hint }];
+  return [{ rule: 'not-started', position: section.keyPosition, message, hint }];
 }
 
 /** fleet expects comma-separated KEY=VALUE pairs and ignores anything else. */
 function adviseOnMetadata(fleet: TreeNode | undefined, source: Source): Advice[] {
   if (fleet === undefined) return [];
-  return partsOf(fleet, 'metadata').flatMap(({ node, text }): Advice[] => {
+  return splitCommaList(fleet, 'metadata').flatMap(({ node, text }): Advice[] => {
     if (/^[^=\s]+=[^=\s]+$/.test(text) || /[$<{%]/.test(text)) return [];
     const message = text.includes('=')
       ? `"${text}" is not a single KEY=VALUE pair`
@@ -119,6 +119,6 @@ function adviseOnMetadata(fleet: TreeNode | undefined, source: Source): Advice[]
       : pairs.length > 1 && pairs.every((pair) => /^[^=]+=[^=]+$/.test(pair))
         ? `separate the entries with commas: ${pairs.join(',')}`
         : 'write role=web, for example';
-    return [{ rule: 'fleet-metadata', at: source.partOf(node, text), message, hint }];
+    return [{ rule: 'fleet-metadata', position: source.locate(node, text), message, hint }];
   });
 }

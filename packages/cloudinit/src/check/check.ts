@@ -2,8 +2,8 @@
 // with Corral's advice.
 import { parseUserData } from './parse.js';
 import type { ParseOptions, UserData } from './parse.js';
-import { textLines } from '../read/text-lines.js';
-import { byPlace, endOfWord } from './findings.js';
+import { splitLinesCached } from '../read/text-lines.js';
+import { compareByPosition, findWordEnd } from './findings.js';
 import type { Finding } from './findings.js';
 import type { RuleId } from './rules.js';
 
@@ -31,12 +31,12 @@ export function checkUserData(text: string, options: ParseOptions = {}): Check {
 
 /** Like `checkUserData`, for text that has already been parsed. */
 export function checkParsed(data: UserData, text: string): Check {
-  const lines = textLines(text);
+  const lines = splitLinesCached(text);
   const findings = [...allFindings(data), ...rejectUnsupportedKind(data)].map((finding) => ({
     ...finding,
     // An unknown key makes Corral refuse to boot, whereas the original only warns.
     severity: finding.rule === 'unknown-key' ? ('error' as const) : finding.severity,
-    endColumn: finding.endColumn ?? endOfWord(lines[finding.line - 1] ?? '', finding.column),
+    endColumn: finding.endColumn ?? findWordEnd(lines[finding.line - 1] ?? '', finding.column),
   }));
   return {
     kind: data.kind,
@@ -48,7 +48,7 @@ export function checkParsed(data: UserData, text: string): Check {
 /** Merges the original validator's findings with the advice, sorted by position and without duplicates. */
 export function allFindings(data: UserData): readonly Finding[] {
   const advice = data.kind === 'cloud-config' ? data.advice : [];
-  const sorted = [...data.findings, ...advice].sort(byPlace);
+  const sorted = [...data.findings, ...advice].sort(compareByPosition);
   const findings: Finding[] = [];
   // Only findings on the same line can be duplicates, so deduplicate line by line.
   for (let start = 0, end = 0; start < sorted.length; start = end) {

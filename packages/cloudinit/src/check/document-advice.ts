@@ -24,18 +24,18 @@ function adviseOnSecondDocument({ lines }: Source): Advice[] {
   if (end < 0 || !lines.some((line, i) => i > end && hasContent(line))) return [];
   const message = 'this line starts a second YAML document: everything after it is ignored';
   return [
-    { rule: 'second-document', at: { line: end + 1, column: 1 }, message, hint: 'remove it' },
+    { rule: 'second-document', position: { line: end + 1, column: 1 }, message, hint: 'remove it' },
   ];
 }
 
 function adviseOnDocumentKind(root: TreeNode, source: Source): Advice[] {
-  const { kind, at: position } = root;
+  const { kind, position } = root;
   if (kind === 'null') return [];
   if (kind !== 'map') {
     // A body without any colon is valid YAML, but contains no settings.
     const hint = 'write each setting as a key, a colon, a space and a value';
     const message = `this is a ${kind === 'list' ? 'list' : 'string'}, so the file has no settings`;
-    return [{ rule: 'no-settings', at: position, message, hint }];
+    return [{ rule: 'no-settings', position, message, hint }];
   }
   const foreignEntry = root.entries.find(({ key }) => foreignConfigKeys.has(key));
   if (foreignEntry === undefined) return [];
@@ -47,7 +47,9 @@ function adviseOnDocumentKind(root: TreeNode, source: Source): Advice[] {
     : 'remove this line and convert the file with ct';
   const hint = `use users, write_files and coreos instead, or ${alternative}`;
   const line = source.lines.findIndex((sourceLine) => sourceLine.startsWith('#cloud-config')) + 1;
-  return [{ rule: 'other-config', at: { line: Math.max(1, line), column: 1 }, message, hint }];
+  return [
+    { rule: 'other-config', position: { line: Math.max(1, line), column: 1 }, message, hint },
+  ];
 }
 
 /** Reports keys that appear more than once in the same map. */
@@ -55,19 +57,19 @@ function adviseOnDuplicateKeys(root: TreeNode): Advice[] {
   const advice: Advice[] = [];
   // The last occurrence of each key. All maps share this table, because a file may contain
   // thousands of maps.
-  const lastOccurrences = new Map<string, { map: MapNode; at: Position }>();
+  const lastOccurrences = new Map<string, { map: MapNode; position: Position }>();
   const visit = (node: TreeNode): void => {
     if (node.kind === 'list') for (const item of node.items) visit(item);
     if (node.kind !== 'map') return;
     for (const entry of node.entries) {
       const previous = lastOccurrences.get(entry.key);
       if (previous === undefined) {
-        lastOccurrences.set(entry.key, { map: node, at: entry.keyAt });
+        lastOccurrences.set(entry.key, { map: node, position: entry.keyPosition });
         continue;
       }
-      if (previous.map === node) advice.push(describeDuplicateKey(entry, previous.at));
+      if (previous.map === node) advice.push(describeDuplicateKey(entry, previous.position));
       previous.map = node;
-      previous.at = entry.keyAt;
+      previous.position = entry.keyPosition;
     }
     for (const { value } of node.entries) visit(value);
   };
@@ -76,14 +78,14 @@ function adviseOnDuplicateKeys(root: TreeNode): Advice[] {
 }
 
 function describeDuplicateKey(
-  { key, written: rawKey, keyAt: keyPosition, value }: MapEntry,
+  { key, rawKey, keyPosition, value }: MapEntry,
   previousPosition: Position,
 ): Advice {
   const prefix = `"${rawKey ?? key}" also appears on line ${previousPosition.line}`;
   if (value.kind === 'scalar' || value.kind === 'null') {
     const message = `${prefix}: only this value is used`;
-    return { rule: 'key-given-twice', at: keyPosition, message, hint: 'remove one of them' };
+    return { rule: 'key-given-twice', position: keyPosition, message, hint: 'remove one of them' };
   }
   const message = `${prefix}: CoreOS merges the two, but other programs read only one`;
-  return { rule: 'key-repeated', at: keyPosition, message, hint: 'merge them' };
+  return { rule: 'key-repeated', position: keyPosition, message, hint: 'merge them' };
 }

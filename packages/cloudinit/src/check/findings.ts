@@ -1,7 +1,7 @@
 // Findings about user-data, each with its source position, and their human-readable rendering as an
 // annotated source excerpt.
 import { escapeControls } from '@corral/kit';
-import { textLines } from '../read/text-lines.js';
+import { splitLinesCached } from '../read/text-lines.js';
 import type { Severity } from './rule.js';
 import type { RuleId } from './rules.js';
 import type { Span } from './source.js';
@@ -23,7 +23,7 @@ export type Finding = {
   readonly hint: string | undefined;
 };
 
-export function byPlace(a: Finding, b: Finding): number {
+export function compareByPosition(a: Finding, b: Finding): number {
   return a.line - b.line || a.column - b.column;
 }
 
@@ -37,7 +37,7 @@ export type FindingGroup = { readonly finding: Finding; readonly others: readonl
  * If more than `identicalFindingsShownMax` findings have the same message and hint, collapses them
  * into the first one.
  */
-export function shownFindings(findings: readonly Finding[]): readonly FindingGroup[] {
+export function groupFindings(findings: readonly Finding[]): readonly FindingGroup[] {
   const groups = new Map<string, Finding[]>();
   const groupByIndex = findings.map((finding) => {
     const groupKey = `${finding.message}\n${finding.hint ?? ''}`;
@@ -79,7 +79,7 @@ export function renderPretty(
   otherLineNumbers: readonly number[] = [],
 ): string {
   const { line, column, severity, message, hint } = finding;
-  const lines = textLines(text);
+  const lines = splitLinesCached(text);
   const location = line === 0 ? file : `${file}:${line}:${column}`;
   const output = [escapeControls(`${location}  ${severity}: ${message}`)];
   const width = String(line).length;
@@ -95,7 +95,7 @@ export function renderPretty(
     );
   }
   if (line > 0) {
-    const { endColumn = endOfWord(lines[line - 1] ?? '', column) } = finding;
+    const { endColumn = findWordEnd(lines[line - 1] ?? '', column) } = finding;
     const carets = '^'.repeat(Math.min(endColumn - column, lineLengthMax));
     const [firstHintLine = '', ...otherHintLines] = hint?.split('\n').map(escapeControls) ?? [];
     const margin = `  ${' '.repeat(width)} |`;
@@ -114,7 +114,7 @@ export function renderPretty(
 }
 
 /** Returns the column after the word that starts at `column`. The word is at least one character long. */
-export function endOfWord(line: string, column: number): number {
+export function findWordEnd(line: string, column: number): number {
   const word = /^[^\s:]+/.exec(line.slice(column - 1))?.[0] ?? '';
   // Exclude trailing commas and the closing brackets of a flow collection.
   return column + Math.max(1, word.replace(/(?<![,\]}])[,\]}]+$/, '').length);
@@ -128,7 +128,7 @@ function sanitizeLine(line: string): string {
 
 export type Advice = {
   readonly rule: RuleId;
-  readonly at: Span;
+  readonly position: Span;
   readonly message: string;
   readonly hint?: string | undefined;
 };

@@ -1,5 +1,5 @@
 // Hints for the validator's findings: where a key belongs, and what a value should look like.
-import { decimalAsMode, lookalike } from './value-advice.js';
+import { decimalToOctalMode, describeLookalike } from './value-advice.js';
 import { cloudConfigSchema } from '../config/schema.js';
 import type { Schema } from '../config/schema.js';
 import type { TreeNode } from '../read/tree-node.js';
@@ -38,7 +38,7 @@ function collectParentPaths(
   path: readonly string[],
   pathsByKey = new Map<string, (readonly string[])[]>(),
 ): ReadonlyMap<string, readonly (readonly string[])[]> {
-  if (schema.kind === 'list') return collectParentPaths(schema.of, path, pathsByKey);
+  if (schema.kind === 'list') return collectParentPaths(schema.itemSchema, path, pathsByKey);
   if (schema.kind !== 'map') return pathsByKey;
   for (const [key, value] of schema.keys) {
     // Never recommend the `etcd` section, because Corral does not run etcd 0.4.
@@ -49,7 +49,7 @@ function collectParentPaths(
 }
 
 /** Suggests where a key belongs that is unknown under `parent`. `parent` is undefined at the top level. */
-export function placeHint(key: string, parent: string | undefined): string | undefined {
+export function misplacedKeyHint(key: string, parent: string | undefined): string | undefined {
   const containerLinuxHint = parent === undefined ? containerLinuxHints.get(key) : undefined;
   if (containerLinuxHint !== undefined) return containerLinuxHint;
   const etcd2Key = parent === 'etcd2' ? etcd2KeyByOldKey.get(key) : undefined;
@@ -76,7 +76,8 @@ export function typeHint(node: TreeNode, schema: Schema, firstChar: string | und
   if (node.kind === 'null') {
     return firstChar === '#' ? 'it is empty: "#" starts a comment' : 'it is empty';
   }
-  const lookalikeName = node.kind === 'map' ? lookalike(node.entries[0]?.key ?? '') : undefined;
+  const lookalikeName =
+    node.kind === 'map' ? describeLookalike(node.entries[0]?.key ?? '') : undefined;
   if (lookalikeName !== undefined) return `its first line contains ${lookalikeName}: retype it`;
   if (schema.kind === 'int' && node.kind === 'scalar' && node.type === 'float') {
     return `${hintByKind.int}: this value is read as ${Math.trunc(Number(node.value))}`;
@@ -100,7 +101,7 @@ const hintByKind: Readonly<Record<Schema['kind'], string>> = {
 /** Returns a hint for a value that does not match its key's pattern. */
 export function valueHint(key: string, text: string, pattern: RegExp): string | undefined {
   if (key === 'permissions') {
-    const mode = decimalAsMode(text);
+    const mode = decimalToOctalMode(text);
     return mode === undefined
       ? "write octal digits, such as '0644'"
       : `${text} is 0${mode} as a decimal number: write '0${mode}'`;

@@ -1,20 +1,20 @@
 // Accessors for the YAML tree that the advice modules share.
-import { valueOf } from '../read/tree.js';
+import { getValue } from '../read/tree.js';
 import type { TreeNode } from '../read/tree-node.js';
 
 /** Returns the items of the list under `key` that are maps. */
-export function itemsOf(node: TreeNode | undefined, key: string): readonly TreeNode[] {
-  const list = valueOf(node, key);
+export function getMapItems(node: TreeNode | undefined, key: string): readonly TreeNode[] {
+  const list = getValue(node, key);
   return list?.kind === 'list' ? list.items.filter(({ kind }) => kind === 'map') : [];
 }
 
 /** Returns the text of the scalar under `key`, or '' if there is none. */
-export function textOf(node: TreeNode | undefined, key: string): string {
-  const value = valueOf(node, key);
+export function getText(node: TreeNode | undefined, key: string): string {
+  const value = getValue(node, key);
   return value?.kind === 'scalar' ? value.text : '';
 }
 
-export function isOn(node: TreeNode, key: string): boolean {
-  const value = valueOf(node, key);
+export function isTrue(node: TreeNode, key: string): boolean {
+  const value = getValue(node, key);
   return value?.kind === 'scalar' && value.value === true;
 }

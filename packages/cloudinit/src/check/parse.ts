@@ -1,16 +1,16 @@
 // Parses user-data: determines its kind, decodes it if it is a cloud-config, and collects all findings.
 import type { CloudConfig } from '../config/cloud-config.js';
-import { decode } from '../config/config.js';
+import { decodeConfig } from '../config/config.js';
 import type { Release } from '../config/schema.js';
-import { findLookalike, nameCharacter } from '../read/characters.js';
-import { textLines } from '../read/text-lines.js';
+import { findLookalike, describeCharacter } from '../read/characters.js';
+import { splitLinesCached } from '../read/text-lines.js';
 import type { Position } from '../read/tree-node.js';
 import { readTree } from '../read/tree.js';
 import { isIgnition } from '../read/user-data.js';
 import { unwrap } from '../read/wrapping.js';
 import type { Note } from '../read/wrapping.js';
-import { adviseOn } from './advice.js';
-import { byPlace } from './findings.js';
+import { collectAdvice } from './advice.js';
+import { compareByPosition } from './findings.js';
 import type { Finding } from './findings.js';
 import type { RuleId } from './rules.js';
 import { validateTree } from './validate.js';
@@ -58,7 +58,7 @@ export function parseUserData(
   const { text, notes } = unwrapped;
   const tree = readTree(text);
   if (!tree.ok) {
-    const { rule, message, at: position, referenceLine, referenceMessage, hint } = tree.problem;
+    const { rule, message, position, referenceLine, referenceMessage, hint } = tree.problem;
     const finding = {
       ...errorFinding(rule, message, position),
       referenceLine,
@@ -73,7 +73,7 @@ export function parseUserData(
     kind: 'cloud-config',
     /** Decoded lazily, because the original's report does not need the config. */
     get config() {
-      config ??= decode(tree.root);
+      config ??= decodeConfig(tree.root);
       return config;
     },
     findings: validateTree(tree.root, text, { release: rules, withHints }),
@@ -84,8 +84,8 @@ export function parseUserData(
     get advice() {
       advice ??= [
         ...[...savedNotes, ...notes].map(noteToFinding),
-        ...adviseOn(tree.root, this.config, text),
-      ].sort(byPlace);
+        ...collectAdvice(tree.root, this.config, text),
+      ].sort(compareByPosition);
       return advice;
     },
   };
@@ -98,12 +98,12 @@ function missingHeaderFinding(text: string): Finding {
 
 /** Returns a hint if the text looks like an intended cloud-config with a missing or malformed header. */
 function headerHint(text: string): string | undefined {
-  const lines = textLines(text);
+  const lines = splitLinesCached(text);
   const line = lines.findIndex((sourceLine) => /^\W*cloud-config\b/i.test(sourceLine)) + 1;
   if (line > 1) return `the header is on line ${line}: move it to the first line`;
   if (line === 1) {
     const lookalike = findLookalike(lines[0] ?? '');
-    if (lookalike !== undefined) return `this line contains ${nameCharacter(lookalike)}`;
+    if (lookalike !== undefined) return `this line contains ${describeCharacter(lookalike)}`;
     return 'write exactly #cloud-config, with nothing else on the line';
   }
   const isConfig = /^(coreos|hostname|users|write[_-]files|ssh[_-]authorized[_-]keys):/m.test(text);

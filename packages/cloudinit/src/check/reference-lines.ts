@@ -1,7 +1,7 @@
 // Reproduces the line numbers in the original coreos-cloudinit's report. The original does not get
 // positions from its parser. It searches the text for something that looks like the key or list
 // item, and reports line 0 if the search fails.
-import { textLines } from '../read/text-lines.js';
+import { splitLinesCached } from '../read/text-lines.js';
 
 /** A key as written in the source, or a list index. Undefined if no text could match. */
 export type PathPart = string | number | undefined;
@@ -9,7 +9,7 @@ export type PathPart = string | number | undefined;
 /** The path to a node, as a linked list from the node to the root. */
 export type Path = {
   readonly part: PathPart;
-  readonly above: Path | undefined;
+  readonly parent: Path | undefined;
   /** Caches the line of this node, because the search for each descendant starts there. */
   referenceLine: number | undefined;
 };
@@ -22,7 +22,7 @@ export class ReferenceLines {
 
   constructor(text: string) {
     let lineNumber = 0;
-    for (const line of textLines(text)) {
+    for (const line of splitLinesCached(text)) {
       lineNumber += 1;
       let start = 0;
       while (line[start] === ' ') start += 1;
@@ -45,7 +45,7 @@ export class ReferenceLines {
     return path.referenceLine;
   }
 
-  #find({ part, above: parent }: Path): number {
+  #find({ part, parent }: Path): number {
     const startLine = parent === undefined ? 1 : this.lineOf(parent);
     if (startLine === 0 || part === undefined) return 0;
     if (typeof part === 'string') {

@@ -1,9 +1,9 @@
 // Gives access to the lines of the user-data, and locates substrings of values in them.
-import { textLines } from '../read/text-lines.js';
+import { splitLinesCached } from '../read/text-lines.js';
 import type { Position } from '../read/tree-node.js';
 
 /** A tree node, or anything else that has a source position. */
-type Positioned = { readonly at: Position };
+type Positioned = { readonly position: Position };
 
 /** `endColumn` is exclusive. If it is absent, the span covers the word that starts at this position. */
 export type Span = Position & { readonly endColumn?: number };
@@ -14,7 +14,7 @@ export class Source {
 
   constructor(text: string) {
     this.text = text;
-    this.#lines = textLines(text);
+    this.#lines = splitLinesCached(text);
   }
 
   /** Returns the line with this 1-based number. */
@@ -27,7 +27,7 @@ export class Source {
   }
 
   /** Locates `substring` on the first line of a value. Falls back to the start of the value. */
-  partOf({ at: position }: Positioned, substring: string): Span {
+  locate({ position }: Positioned, substring: string): Span {
     return this.#find(position, position.column - 1, substring) ?? position;
   }
 
@@ -35,7 +35,7 @@ export class Source {
    * Locates `substring` on line `line` of a literal block scalar (`|`). For other scalar styles,
    * whose lines do not map to source lines, returns the start of the value.
    */
-  inBlock({ at: position }: Positioned, line: number, substring: string): Span {
+  locateInBlock({ position }: Positioned, line: number, substring: string): Span {
     if (!this.line(position.line).startsWith('|', position.column - 1)) return position;
     const lineStart = { line: position.line + line, column: 1 };
     const indent = /^\s*/.exec(this.line(lineStart.line))?.[0].length ?? 0;

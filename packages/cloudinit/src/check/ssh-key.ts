@@ -6,13 +6,13 @@ const keyOptionsPattern =
   /^(?=(?:no-|permit|restrict|command=|from=|environment=|principals=|tunnel=|expiry-time=|cert-authority|verify-required|pty|user-rc|(?:agent|port|x11)-forwarding))(?:[^\s"]|"(?:\\.|[^"\\])*")+\s+/i;
 
 /** Returns the key type, the base64 data and the words of the comment, without any leading options. */
-export function keyFields(key: string): readonly string[] {
+export function splitKeyFields(key: string): readonly string[] {
   return key.trim().replace(keyOptionsPattern, '').split(/\s+/);
 }
 
 /** Returns the reason why `key` is not an OpenSSH public key, or undefined if it is valid. */
-export function whyNoKey(key: string): string | undefined {
-  const [keyType = '', data = ''] = keyFields(key);
+export function findSshKeyProblem(key: string): string | undefined {
+  const [keyType = '', data = ''] = splitKeyFields(key);
   if (!keyTypePattern.test(keyType)) return `"${keyType}" is not a key type`;
   if (data === keyType) return `"${keyType}" appears twice`;
   if (!/^[A-Za-z0-9+/]+={0,2}$/.test(data)) return `"${data.slice(0, 40)}" is not base64`;

@@ -1,38 +1,45 @@
 // Advice about contradictory etcd2 settings, which make etcd2 fail to start or advertise URLs that
 // do not work. (etcd 2.3, etcdmain)
-import { entryOf, valueOf } from '../read/tree.js';
+import { getEntry, getValue } from '../read/tree.js';
 import type { TreeNode } from '../read/tree-node.js';
 import type { Advice } from './findings.js';
-import { textOf } from './nodes.js';
+import { getText } from './nodes.js';
 import type { RuleId } from './rules.js';
 import type { Source, Span } from './source.js';
-import { isEverywhere, isLocal, isSamePlace, membersOf, partsOf, urlsOf } from './store-urls.js';
-import type { Member, StoreUrl } from './store-urls.js';
+import {
+  isWildcardHost,
+  isLoopback,
+  isSameListenAddress,
+  parseInitialCluster,
+  splitCommaList,
+  parseUrls,
+} from './store-urls.js';
+import type { Member, EtcdUrl } from './store-urls.js';
 
 type Etcd2Settings = {
   readonly section: TreeNode;
   readonly source: Source;
   readonly isProxy: boolean;
   readonly members: readonly Member[];
-  readonly listenClient: readonly StoreUrl[];
-  readonly listenPeer: readonly StoreUrl[];
-  readonly client: readonly StoreUrl[];
-  readonly peer: readonly StoreUrl[];
+  readonly listenClient: readonly EtcdUrl[];
+  readonly listenPeer: readonly EtcdUrl[];
+  readonly advertiseClient: readonly EtcdUrl[];
+  readonly advertisePeer: readonly EtcdUrl[];
 };
 
-export function adviseOnStore(root: TreeNode, source: Source): Advice[] {
-  const section = valueOf(valueOf(root, 'coreos'), 'etcd2');
+export function adviseOnEtcd2(root: TreeNode, source: Source): Advice[] {
+  const section = getValue(getValue(root, 'coreos'), 'etcd2');
   if (section?.kind !== 'map') return [];
-  const parseUrlSetting = (key: string): readonly StoreUrl[] => urlsOf(section, key, source);
+  const parseUrlSetting = (key: string): readonly EtcdUrl[] => parseUrls(section, key, source);
   const settings: Etcd2Settings = {
     section,
     source,
-    isProxy: /^(on|readonly)$/.test(textOf(section, 'proxy')),
-    members: membersOf(section, source),
+    isProxy: /^(on|readonly)$/.test(getText(section, 'proxy')),
+    members: parseInitialCluster(section, source),
     listenClient: parseUrlSetting('listen_client_urls'),
     listenPeer: parseUrlSetting('listen_peer_urls'),
-    client: parseUrlSetting('advertise_client_urls'),
-    peer: parseUrlSetting('initial_advertise_peer_urls'),
+    advertiseClient: parseUrlSetting('advertise_client_urls'),
+    advertisePeer: parseUrlSetting('initial_advertise_peer_urls'),
   };
   return [
     ...adviseOnBootstrap(settings),
@@ -46,17 +53,17 @@ export function adviseOnStore(root: TreeNode, source: Source): Advice[] {
 }
 
 function createAdvice(rule: RuleId, position: Span, message: string, hint?: string): Advice {
-  return { rule, at: position, message, hint };
+  return { rule, position, message, hint };
 }
 
 function findKeyPosition({ section }: Etcd2Settings, key: string): Span {
-  return entryOf(section, key)?.keyAt ?? section.at;
+  return getEntry(section, key)?.keyPosition ?? section.position;
 }
 
 function adviseOnBootstrap(settings: Etcd2Settings): Advice[] {
   const { section, source, isProxy } = settings;
   const bootstrapKeys = ['discovery', 'initial_cluster', 'discovery_srv'].filter(
-    (key) => textOf(section, key) !== '',
+    (key) => getText(section, key) !== '',
   );
   const [first, second] = bootstrapKeys.map((key) => key.replaceAll('_', '-'));
   const advice: Advice[] = [];
@@ -71,8 +78,8 @@ function adviseOnBootstrap(settings: Etcd2Settings): Advice[] {
       ),
     );
   }
-  const hasListenUrls = textOf(section, 'listen_client_urls') !== '';
-  const hasAdvertisedUrls = textOf(section, 'advertise_client_urls') !== '';
+  const hasListenUrls = getText(section, 'listen_client_urls') !== '';
+  const hasAdvertisedUrls = getText(section, 'advertise_client_urls') !== '';
   if (
     isProxy ||
     !hasListenUrls ||
@@ -102,12 +109,12 @@ function adviseOnPorts({ listenClient, listenPeer }: Etcd2Settings): Advice[] {
   return listenUrls.flatMap((url, i) => {
     const conflictIndex = listenUrls
       .slice(0, i)
-      .findIndex((earlierUrl) => isSamePlace(earlierUrl, url));
+      .findIndex((earlierUrl) => isSameListenAddress(earlierUrl, url));
     const conflictingUrl = listenUrls[conflictIndex];
     if (conflictingUrl === undefined) return [];
     const isSameList = conflictIndex < listenClient.length === i < listenClient.length;
     // 0.0.0.0 covers every address, so the more specific URL is the redundant one.
-    const redundantUrl = isEverywhere(url) ? conflictingUrl : url;
+    const redundantUrl = isWildcardHost(url) ? conflictingUrl : url;
     const hint = isSameList
       ? `remove ${conflictingUrl.text === url.text ? 'one of them' : redundantUrl.text}`
       : 'give each listener its own port';
@@ -115,33 +122,31 @@ function adviseOnPorts({ listenClient, listenPeer }: Etcd2Settings): Advice[] {
       conflictingUrl.text === url.text
         ? `${url.text} is listed twice`
         : `port ${url.port} is already used by ${conflictingUrl.text}`;
-    return [createAdvice('port-given-twice', url.at, message, hint)];
+    return [createAdvice('port-given-twice', url.position, message, hint)];
   });
 }
 
 function adviseOnCertificates(settings: Etcd2Settings): Advice[] {
-  const {
-    section,
-    source,
-    listenClient,
-    listenPeer,
-    client: advertiseClient,
-    peer: advertisePeer,
-  } = settings;
+  const { section, source, listenClient, listenPeer, advertiseClient, advertisePeer } = settings;
   const checkSchemes = (
-    listening: readonly StoreUrl[],
-    advertised: readonly StoreUrl[],
+    listening: readonly EtcdUrl[],
+    advertised: readonly EtcdUrl[],
     prefix: '' | 'peer_',
   ): Advice[] => {
     const keys = [`${prefix}cert_file`, `${prefix}key_file`];
     const httpsUrl = listening.find(({ scheme }) => scheme === 'https');
-    const hasCertificate = keys.every((key) => textOf(section, key) !== '');
+    const hasCertificate = keys.every((key) => getText(section, key) !== '');
     const variable = `ETCD_${prefix.toUpperCase()}CERT_FILE`;
     if (httpsUrl !== undefined && !hasCertificate && !source.text.includes(variable)) {
       const names = keys.map((key) => key.replaceAll('_', '-')).join(' and ');
       const message = `https needs ${names}: etcd2 does not start without them`;
       return [
-        createAdvice('https-and-http', httpsUrl.at, message, `add ${names}, or write http://`),
+        createAdvice(
+          'https-and-http',
+          httpsUrl.position,
+          message,
+          `add ${names}, or write http://`,
+        ),
       ];
     }
     return advertised.flatMap((url) => {
@@ -151,7 +156,7 @@ function adviseOnCertificates(settings: Etcd2Settings): Advice[] {
       return [
         createAdvice(
           'https-and-http',
-          url.at,
+          url.position,
           message,
           `write ${listener.scheme}:// in both places`,
         ),
@@ -165,7 +170,7 @@ function adviseOnCertificates(settings: Etcd2Settings): Advice[] {
 }
 
 function adviseOnMembers({ section, source, members, isProxy }: Etcd2Settings): Advice[] {
-  const malformedEntry = partsOf(section, 'initial_cluster').find(
+  const malformedEntry = splitCommaList(section, 'initial_cluster').find(
     ({ text }) => !/^[^=]+=./.test(text),
   );
   if (malformedEntry !== undefined) {
@@ -173,7 +178,7 @@ function adviseOnMembers({ section, source, members, isProxy }: Etcd2Settings): 
     return [
       createAdvice(
         'initial-cluster',
-        source.partOf(malformedEntry.node, malformedEntry.text),
+        source.locate(malformedEntry.node, malformedEntry.text),
         message,
       ),
     ];
@@ -183,11 +188,15 @@ function adviseOnMembers({ section, source, members, isProxy }: Etcd2Settings): 
     const otherName = nameByUrl.get(url.text);
     if (otherName !== undefined) {
       const message = `${otherName} and ${name} have the same URL, which etcd2 rejects`;
-      return [createAdvice('initial-cluster', url.at, message, 'give each member its own URL')];
+      return [
+        createAdvice('initial-cluster', url.position, message, 'give each member its own URL'),
+      ];
     }
     nameByUrl.set(url.text, name);
   }
-  const memberNames = partsOf(section, 'initial_cluster').map(({ text }) => text.split('=', 1)[0]);
+  const memberNames = splitCommaList(section, 'initial_cluster').map(
+    ({ text }) => text.split('=', 1)[0],
+  );
   const count = new Set(memberNames).size;
   const [first] = members;
   if (isProxy || first === undefined || count % 2 === 1) return [];
@@ -195,26 +204,26 @@ function adviseOnMembers({ section, source, members, isProxy }: Etcd2Settings): 
     count === 2 ? 'no failure' : count === 4 ? '1 failure' : `${count / 2 - 1} failures`;
   const message = `${count} members tolerate ${toleratedFailures}, the same as ${count - 1}`;
   const hint = `use ${count - 1} or ${count + 1} members`;
-  return [createAdvice('even-members', first.url.at, message, hint)];
+  return [createAdvice('even-members', first.url.position, message, hint)];
 }
 
 /** A proxy that listens on a member's address would forward requests to itself. */
 function adviseOnProxy({ members, listenClient }: Etcd2Settings): Advice[] {
   for (const { name, url } of members) {
     const listener = listenClient.find(
-      (listenUrl) => listenUrl.port === url.port && isSamePlace(listenUrl, url),
+      (listenUrl) => listenUrl.port === url.port && isSameListenAddress(listenUrl, url),
     );
     if (listener === undefined) continue;
     const message = `this proxy listens on port ${listener.port}, where it also expects to find member ${name}`;
     const hint = 'make it listen on another port, such as 2379';
-    return [createAdvice('proxy-loop', listener.at, message, hint)];
+    return [createAdvice('proxy-loop', listener.position, message, hint)];
   }
   return [];
 }
 
 function adviseOnName(settings: Etcd2Settings): Advice[] {
-  const { section, source, members, peer: advertisePeer } = settings;
-  const name = textOf(section, 'name');
+  const { section, source, members, advertisePeer } = settings;
+  const name = getText(section, 'name');
   const names = [...new Set(members.map((member) => member.name))];
   if (names.length === 0 || /[$<{%]/.test(name) || source.text.includes('ETCD_NAME')) return [];
   if (name === '') {
@@ -227,11 +236,11 @@ function adviseOnName(settings: Etcd2Settings): Advice[] {
     ];
   }
   const selfEntries = members.filter((member) => member.name === name);
-  const node = valueOf(section, 'name');
+  const node = getValue(section, 'name');
   if (selfEntries.length === 0 && node !== undefined) {
     const message = `initial-cluster has no member "${name}": etcd2 does not start`;
     const hint = `its members are ${names.join(', ')}`;
-    return [createAdvice('member-name', node.at, message, hint)];
+    return [createAdvice('member-name', node.position, message, hint)];
   }
   const mismatchedUrl = advertisePeer.find(
     (url) => !selfEntries.some((member) => mayBeSame(member.url, url)),
@@ -240,12 +249,17 @@ function adviseOnName(settings: Etcd2Settings): Advice[] {
   const memberUrls = selfEntries.map(({ url }) => url.text).join(', ');
   const message = `initial-cluster has ${memberUrls} for ${name}: etcd2 does not start`;
   return [
-    createAdvice('member-url', mismatchedUrl.at, message, 'write the same URL in both places'),
+    createAdvice(
+      'member-url',
+      mismatchedUrl.position,
+      message,
+      'write the same URL in both places',
+    ),
   ];
 }
 
 /** A host that contains a variable may match any address. */
-function mayBeSame(a: StoreUrl, b: StoreUrl): boolean {
+function mayBeSame(a: EtcdUrl, b: EtcdUrl): boolean {
   const hasVariableHost = [a, b].some(({ host }) => /[$<{%]/.test(host)) && a.host !== b.host;
   return a.scheme === b.scheme && a.port === b.port && (hasVariableHost || a.host === b.host);
 }
@@ -253,19 +267,19 @@ function mayBeSame(a: StoreUrl, b: StoreUrl): boolean {
 /** An advertised URL must be reachable from other machines. That does not matter in a single-member cluster. */
 function adviseOnAdvertisedUrls({
   members,
-  client: advertiseClient,
-  peer: advertisePeer,
+  advertiseClient,
+  advertisePeer,
 }: Etcd2Settings): Advice[] {
   if (members.length === 1) return [];
   const unreachableUrls = [...advertiseClient, ...advertisePeer].filter(
-    (url) => isLocal(url) || isEverywhere(url),
+    (url) => isLoopback(url) || isWildcardHost(url),
   );
   return unreachableUrls.slice(0, 1).map((url) => {
     const message = `other machines cannot reach this one at ${url.host}`;
     const port = url.port === '' ? '' : `:${url.port}`;
     return createAdvice(
       'unreachable-url',
-      url.at,
+      url.position,
       message,
       `write ${url.scheme}://$private_ipv4${port}`,
     );

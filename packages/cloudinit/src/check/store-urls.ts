@@ -1,28 +1,30 @@
 // Parses the URLs and members in the etcd2 section, with their source positions.
-import { valueOf } from '../read/tree.js';
+import { getValue } from '../read/tree.js';
 import type { TreeNode } from '../read/tree-node.js';
 import type { Source, Span } from './source.js';
 
-export type StoreUrl = {
+export type EtcdUrl = {
   readonly text: string;
   readonly scheme: string;
   readonly host: string;
   readonly port: string;
-  readonly at: Span;
+  readonly position: Span;
 };
 
-export type Member = { readonly name: string; readonly url: StoreUrl };
+export type Member = { readonly name: string; readonly url: EtcdUrl };
 
 const urlPattern = /^(https?):\/\/(\[[^\]]*\]|[^/:]*)(?::(\d+))?\/?$/i;
 
 /** Skips entries that are not URLs. */
-export function urlsOf(section: TreeNode, key: string, source: Source): readonly StoreUrl[] {
-  return partsOf(section, key).flatMap(({ node, text }) => parseUrl(text, node, source, text));
+export function parseUrls(section: TreeNode, key: string, source: Source): readonly EtcdUrl[] {
+  return splitCommaList(section, key).flatMap(({ node, text }) =>
+    parseUrl(text, node, source, text),
+  );
 }
 
 /** Parses the NAME=URL entries of initial-cluster. */
-export function membersOf(section: TreeNode, source: Source): readonly Member[] {
-  return partsOf(section, 'initial_cluster').flatMap(({ node, text }) => {
+export function parseInitialCluster(section: TreeNode, source: Source): readonly Member[] {
+  return splitCommaList(section, 'initial_cluster').flatMap(({ node, text }) => {
     const equalsIndex = text.indexOf('=');
     if (equalsIndex < 1) return [];
     const [url] = parseUrl(text.slice(equalsIndex + 1), node, source, text);
@@ -33,8 +35,8 @@ export function membersOf(section: TreeNode, source: Source): readonly Member[] 
 type ListEntry = { readonly node: TreeNode; readonly text: string };
 
 /** Splits the comma-separated value under `key` into its entries. */
-export function partsOf(section: TreeNode, key: string): readonly ListEntry[] {
-  const node = valueOf(section, key);
+export function splitCommaList(section: TreeNode, key: string): readonly ListEntry[] {
+  const node = getValue(section, key);
   if (node?.kind !== 'scalar') return [];
   // Drop a trailing backslash, which another rule reports.
   const entries = node.text
@@ -51,22 +53,24 @@ function parseUrl(
   node: TreeNode,
   source: Source,
   sourceText: string,
-): readonly StoreUrl[] {
+): readonly EtcdUrl[] {
   const [, scheme, host = '', port = ''] = urlPattern.exec(text) ?? [];
   if (scheme === undefined) return [];
-  return [{ text, scheme: scheme.toLowerCase(), host, port, at: source.partOf(node, sourceText) }];
+  return [
+    { text, scheme: scheme.toLowerCase(), host, port, position: source.locate(node, sourceText) },
+  ];
 }
 
 /** A wildcard host makes the node listen on all of its addresses. */
-export function isEverywhere({ host }: StoreUrl): boolean {
+export function isWildcardHost({ host }: EtcdUrl): boolean {
   return host === '0.0.0.0' || host === '[::]';
 }
 
-export function isLocal({ host }: StoreUrl): boolean {
+export function isLoopback({ host }: EtcdUrl): boolean {
   return host === 'localhost' || host === '[::1]' || host.startsWith('127.');
 }
 
 /** Whether the two URLs conflict, so that a process cannot listen on both. */
-export function isSamePlace(a: StoreUrl, b: StoreUrl): boolean {
-  return a.port === b.port && (a.host === b.host || isEverywhere(a) || isEverywhere(b));
+export function isSameListenAddress(a: EtcdUrl, b: EtcdUrl): boolean {
+  return a.port === b.port && (a.host === b.host || isWildcardHost(a) || isWildcardHost(b));
 }

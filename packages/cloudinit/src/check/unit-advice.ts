@@ -1,8 +1,8 @@
 // Advice about the units of a cloud-config: invalid names, duplicates, and units that nothing starts.
 import { isFileName } from '@corral/units';
 import type { Advice } from './findings.js';
-import { isOn, itemsOf, textOf } from './nodes.js';
-import { entryOf, valueOf } from '../read/tree.js';
+import { isTrue, getMapItems, getText } from './nodes.js';
+import { getEntry, getValue } from '../read/tree.js';
 import type { TreeNode } from '../read/tree-node.js';
 
 const unitSuffixPattern =
@@ -13,22 +13,22 @@ const builtinUnitPattern =
 const fileNameHint = 'use a file name without "/"';
 
 export function adviseOnUnits(root: TreeNode, text: string): Advice[] {
-  const units = itemsOf(valueOf(root, 'coreos'), 'units');
+  const units = getMapItems(getValue(root, 'coreos'), 'units');
   let wordCounts: ReadonlyMap<string, number> | undefined;
   const isReferenced = (name: string): boolean =>
     isUnitReferenced(name, (wordCounts ??= countWords(text)));
   const unitByName = new Map<string, TreeNode>();
   return units.flatMap((unit) => {
-    const name = textOf(unit, 'name');
+    const name = getText(unit, 'name');
     const previous = unitByName.get(name);
-    if (name !== '' && (previous === undefined || textOf(unit, 'content') !== '')) {
+    if (name !== '' && (previous === undefined || getText(unit, 'content') !== '')) {
       unitByName.set(name, unit);
     }
     return [
       ...adviseOnName(unit, name),
       ...(name === ''
         ? []
-        : itemsOf(unit, 'drop_ins').flatMap((dropIn) => adviseOnDropIn(name, dropIn))),
+        : getMapItems(unit, 'drop_ins').flatMap((dropIn) => adviseOnDropIn(name, dropIn))),
       ...(previous === undefined || name === '' ? [] : adviseOnDuplicateUnit(unit, previous)),
       ...adviseOnStart(unit, name, isReferenced),
     ];
@@ -51,13 +51,13 @@ function countWords(text: string): ReadonlyMap<string, number> {
   return counts;
 }
 
-function findValuePosition(unit: TreeNode, key = 'name'): TreeNode['at'] {
-  return valueOf(unit, key)?.at ?? unit.at;
+function findValuePosition(unit: TreeNode, key = 'name'): TreeNode['position'] {
+  return getValue(unit, key)?.position ?? unit.position;
 }
 
 function adviseOnName(unit: TreeNode, name: string): Advice[] {
   const createAdvice = (message: string, hint?: string): Advice[] => [
-    { rule: 'unit-name', at: findValuePosition(unit), message, hint },
+    { rule: 'unit-name', position: findValuePosition(unit), message, hint },
   ];
   if (name === '')
     return createAdvice('this unit has no name and is skipped', 'add name: NAME.service');
@@ -70,56 +70,49 @@ function adviseOnName(unit: TreeNode, name: string): Advice[] {
 }
 
 function adviseOnDropIn(unit: string, dropIn: TreeNode): Advice[] {
-  const name = textOf(dropIn, 'name');
+  const name = getText(dropIn, 'name');
   const position = findValuePosition(dropIn);
-  if (name === '' || textOf(dropIn, 'content') === '') {
+  if (name === '' || getText(dropIn, 'content') === '') {
     const message = `a drop-in without ${name === '' ? 'a name' : 'content'} is skipped`;
-    return [{ rule: 'drop-in', at: position, message }];
+    return [{ rule: 'drop-in', position, message }];
   }
   if (!isFileName(name)) {
     const message = `"${name}" is not a valid drop-in name, so ${unit} is skipped`;
-    return [{ rule: 'drop-in', at: position, message, hint: fileNameHint }];
+    return [{ rule: 'drop-in', position, message, hint: fileNameHint }];
   }
   if (name.endsWith('.conf')) return [];
   const message = `systemd does not read "${name}": a drop-in name must end in .conf`;
-  return [
-    { rule: 'drop-in', at: position, message, hint: `write ${name.replace(/\.\w+$/, '')}.conf` },
-  ];
+  return [{ rule: 'drop-in', position, message, hint: `write ${name.replace(/\.\w+$/, '')}.conf` }];
 }
 
 /** It is valid for one entry to give a unit's content and another to give its command. */
 function adviseOnDuplicateUnit(unit: TreeNode, previous: TreeNode): Advice[] {
-  const name = textOf(unit, 'name');
-  const [content, previousContent] = [textOf(unit, 'content'), textOf(previous, 'content')];
+  const name = getText(unit, 'name');
+  const [content, previousContent] = [getText(unit, 'content'), getText(previous, 'content')];
   const prefix = `${name} also appears on line ${findValuePosition(previous).line}`;
   const position = findValuePosition(unit);
   const hint = 'remove one of them';
   if (content !== '' && previousContent !== '' && content !== previousContent) {
     // systemd reads /etc before /run.
-    const isShadowed = isOn(unit, 'runtime') && !isOn(previous, 'runtime');
+    const isShadowed = isTrue(unit, 'runtime') && !isTrue(previous, 'runtime');
     const outcome = isShadowed
       ? 'that entry is used, because this one is "runtime"'
       : 'this entry is used';
     return [
       {
         rule: 'unit-given-twice',
-        at: position,
+        position,
         message: `${prefix}, with different content: ${outcome}`,
         hint,
       },
     ];
   }
-  const command = textOf(unit, 'command');
+  const command = getText(unit, 'command');
   const isSame = content !== '' ? content === previousContent : command !== '';
-  if (!isSame || command !== textOf(previous, 'command')) return [];
+  if (!isSame || command !== getText(previous, 'command')) return [];
   const repeatedPart = content === '' ? `"${command}"` : 'content';
   return [
-    {
-      rule: 'unit-repeated',
-      at: position,
-      message: `${prefix}, with the same ${repeatedPart}`,
-      hint,
-    },
+    { rule: 'unit-repeated', position, message: `${prefix}, with the same ${repeatedPart}`, hint },
   ];
 }
 
@@ -129,34 +122,37 @@ function adviseOnStart(
   name: string,
   isReferenced: (name: string) => boolean,
 ): Advice[] {
-  const enable = entryOf(unit, 'enable');
-  const [isEnabled, command] = [isOn(unit, 'enable'), textOf(unit, 'command')];
-  const content = textOf(unit, 'content');
-  if (isOn(unit, 'mask')) {
+  const enable = getEntry(unit, 'enable');
+  const [isEnabled, command] = [isTrue(unit, 'enable'), getText(unit, 'command')];
+  const content = getText(unit, 'content');
+  if (isTrue(unit, 'mask')) {
     if (!/start/.test(command)) return [];
     const message = `${name} is masked and cannot be started: "${command}" fails`;
     return [
       {
         rule: 'masked-unit',
-        at: findValuePosition(unit, 'command'),
+        position: findValuePosition(unit, 'command'),
         message,
         hint: 'remove "mask" or "command"',
       },
     ];
   }
   if (content === '' || /\.(network|netdev|link)$/.test(name)) return [];
-  const texts = [content, ...itemsOf(unit, 'drop_ins').map((dropIn) => textOf(dropIn, 'content'))];
+  const texts = [
+    content,
+    ...getMapItems(unit, 'drop_ins').map((dropIn) => getText(dropIn, 'content')),
+  ];
   const hasInstall = texts.some((text) => /^[ \t]*\[Install\]/m.test(text));
   if (isEnabled && !hasInstall) {
     const message = 'this has no effect: the unit has no [Install] section';
     const hint = /^(reload-or-)?(re)?start$/.test(command)
       ? `remove it: "command: ${command}" runs at every boot`
       : 'add [Install] with WantedBy=multi-user.target, or command: start';
-    return [{ rule: 'no-install', at: enable?.keyAt ?? unit.at, message, hint }];
+    return [{ rule: 'no-install', position: enable?.keyPosition ?? unit.position, message, hint }];
   }
   if (isEnabled || command !== '' || !hasInstall || builtinUnitPattern.test(name)) return [];
   if (isReferenced(name)) return [];
   const message = `nothing starts ${name}: [Install] applies only to units with "enable: true"`;
   const hint = 'add command: start, or enable: true';
-  return [{ rule: 'unit-not-started', at: findValuePosition(unit), message, hint }];
+  return [{ rule: 'unit-not-started', position: findValuePosition(unit), message, hint }];
 }

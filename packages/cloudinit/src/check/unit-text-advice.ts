@@ -1,25 +1,25 @@
 // Advice about the content of systemd units, wherever it appears in a cloud-config: in units,
 // drop-ins or write_files.
 import { checkUnitText } from '@corral/units';
-import type { UnitFlaw } from '@corral/units';
-import { placeholderInUnit } from '../config/placeholders.js';
-import { valueOf } from '../read/tree.js';
+import type { UnitProblem } from '@corral/units';
+import { findUnitPlaceholder } from '../config/placeholders.js';
+import { getValue } from '../read/tree.js';
 import type { TreeNode } from '../read/tree-node.js';
 import type { Advice } from './findings.js';
-import { itemsOf, textOf } from './nodes.js';
+import { getMapItems, getText } from './nodes.js';
 import type { RuleId } from './rules.js';
 import type { Source } from './source.js';
-import { putValue } from './value-advice.js';
+import { fillInHint } from './value-advice.js';
 
 type UnitText = {
   readonly name: string;
   readonly node: TreeNode;
   readonly text: string;
   /** True if this text is the entire unit, with no drop-ins. */
-  readonly isWhole: boolean;
+  readonly isComplete: boolean;
 };
 
-const ruleByFlawKind: Readonly<Record<UnitFlaw['kind'], RuleId>> = {
+const ruleByFlawKind: Readonly<Record<UnitProblem['kind'], RuleId>> = {
   line: 'unit-line',
   option: 'unit-option',
   value: 'unit-value',
@@ -36,22 +36,22 @@ export function adviseOnUnitTexts(root: TreeNode, source: Source): Advice[] {
 }
 
 function collectFromUnits(root: TreeNode): readonly UnitText[] {
-  return itemsOf(valueOf(root, 'coreos'), 'units').flatMap((unit) => {
-    const name = textOf(unit, 'name');
-    const dropIns = itemsOf(unit, 'drop_ins');
+  return getMapItems(getValue(root, 'coreos'), 'units').flatMap((unit) => {
+    const name = getText(unit, 'name');
+    const dropIns = getMapItems(unit, 'drop_ins');
     return [
-      ...toUnitText(name, valueOf(unit, 'content'), dropIns.length === 0),
-      ...dropIns.flatMap((dropIn) => toUnitText(name, valueOf(dropIn, 'content'), false)),
+      ...toUnitText(name, getValue(unit, 'content'), dropIns.length === 0),
+      ...dropIns.flatMap((dropIn) => toUnitText(name, getValue(dropIn, 'content'), false)),
     ];
   });
 }
 
 /** Collects the drop-ins in systemd's directories, and the unit files at any path, which may be meant for fleet. */
 function collectFromFiles(root: TreeNode): readonly UnitText[] {
-  return itemsOf(root, 'write_files').flatMap((file) => {
-    const content = valueOf(file, 'content');
-    if (textOf(file, 'encoding') !== '') return [];
-    const path = textOf(file, 'path');
+  return getMapItems(root, 'write_files').flatMap((file) => {
+    const content = getValue(file, 'content');
+    if (getText(file, 'encoding') !== '') return [];
+    const path = getText(file, 'path');
     const dropIn = /\/systemd\/\w+\/([^/]+)\.d\/[^/]+\.conf$/.exec(path)?.[1];
     if (dropIn !== undefined) return toUnitText(dropIn, content, false);
     const name = /\/([^/]+\.(?:service|socket|timer|mount))$/.exec(path)?.[1];
@@ -65,46 +65,43 @@ function toUnitText(
   isComplete: boolean,
 ): readonly UnitText[] {
   return node?.kind === 'scalar' && node.text !== ''
-    ? [{ name, node, text: node.text, isWhole: isComplete }]
+    ? [{ name, node, text: node.text, isComplete }]
     : [];
 }
 
-function adviseOnText(
-  { name, node, text, isWhole: isComplete }: UnitText,
-  source: Source,
-): Advice[] {
-  if (source.line(node.at.line).startsWith('>', node.at.column - 1)) {
+function adviseOnText({ name, node, text, isComplete }: UnitText, source: Source): Advice[] {
+  if (source.line(node.position.line).startsWith('>', node.position.column - 1)) {
     const message = '">" folds the lines of this unit into one line';
-    return [{ rule: 'unit-line', at: node.at, message, hint: 'use "|" instead' }];
+    return [{ rule: 'unit-line', position: node.position, message, hint: 'use "|" instead' }];
   }
   // Check the whole text first, because almost no unit contains a placeholder.
-  const lines = placeholderInUnit(text) === undefined ? [] : text.split('\n');
+  const lines = findUnitPlaceholder(text) === undefined ? [] : text.split('\n');
   const placeholderAdvice = lines.flatMap((line, i): Advice[] => {
-    const placeholder = placeholderInUnit(line);
+    const placeholder = findUnitPlaceholder(line);
     if (placeholder === undefined || /^\s*[#;]/.test(line)) return [];
-    const position = source.inBlock(node, i + 1, placeholder);
+    const position = source.locateInBlock(node, i + 1, placeholder);
     return [
       {
         rule: 'placeholder',
-        at: position,
+        position,
         message: `${placeholder} was never filled in`,
-        hint: putValue,
+        hint: fillInHint,
       },
     ];
   });
   const syntaxAdvice = checkUnitText(name, text, isComplete).map(
     ({ kind, line, part, message, hint }): Advice => ({
       rule: ruleByFlawKind[kind],
-      at: source.inBlock(node, line, part),
+      position: source.locateInBlock(node, line, part),
       message,
       hint,
     }),
   );
   if (placeholderAdvice.length === 0) return syntaxAdvice;
-  const placeholderLines = new Set(placeholderAdvice.map(({ at: position }) => position.line));
+  const placeholderLines = new Set(placeholderAdvice.map(({ position }) => position.line));
   return [
     ...placeholderAdvice,
-    ...syntaxAdvice.filter(({ at: position }) => !placeholderLines.has(position.line)),
+    ...syntaxAdvice.filter(({ position }) => !placeholderLines.has(position.line)),
   ];
 }
 
@@ -117,7 +114,9 @@ const builtinUnitPattern =
  * unless Unit= names another.
  */
 function adviseOnTimers(root: TreeNode, texts: readonly UnitText[]): readonly Advice[] {
-  const unitNames = itemsOf(valueOf(root, 'coreos'), 'units').map((unit) => textOf(unit, 'name'));
+  const unitNames = getMapItems(getValue(root, 'coreos'), 'units').map((unit) =>
+    getText(unit, 'name'),
+  );
   const definedUnits = new Set([...unitNames, ...texts.map(({ name }) => name)]);
   return texts.flatMap(({ name, node, text }): Advice[] => {
     if (!name.endsWith('.timer') || !/^[ \t]*\[Timer\]/m.test(text)) return [];
@@ -134,7 +133,7 @@ function adviseOnTimers(root: TreeNode, texts: readonly UnitText[]): readonly Ad
     }
     const message = `${name} starts ${target}, which is not in this file`;
     const hint = `add ${target}, or specify another unit with Unit= in [Timer]`;
-    return [{ rule: 'timer-alone', at: node.at, message, hint }];
+    return [{ rule: 'timer-alone', position: node.position, message, hint }];
   });
 }
 
@@ -144,8 +143,8 @@ function adviseOnNonExecutables(
   texts: readonly UnitText[],
   source: Source,
 ): readonly Advice[] {
-  const files = itemsOf(root, 'write_files').filter(
-    (file) => !/[1357]/.test(textOf(file, 'permissions').slice(-3)),
+  const files = getMapItems(root, 'write_files').filter(
+    (file) => !/[1357]/.test(getText(file, 'permissions').slice(-3)),
   );
   if (files.length === 0 || /\bchmod\b/.test(source.text)) return [];
   const unitByProgramPath = new Map<string, string>();
@@ -155,10 +154,12 @@ function adviseOnNonExecutables(
     }
   }
   return files.flatMap((file): Advice[] => {
-    const path = valueOf(file, 'path');
-    const unitName = unitByProgramPath.get(textOf(file, 'path'));
+    const path = getValue(file, 'path');
+    const unitName = unitByProgramPath.get(getText(file, 'path'));
     if (path === undefined || unitName === undefined) return [];
     const message = `${unitName} runs this file, but it is not executable`;
-    return [{ rule: 'not-executable', at: path.at, message, hint: "add permissions: '0755'" }];
+    return [
+      { rule: 'not-executable', position: path.position, message, hint: "add permissions: '0755'" },
+    ];
   });
 }

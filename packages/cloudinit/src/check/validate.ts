@@ -2,20 +2,20 @@
 // without any file or network access. (coreos-cloudinit 1.9.3, config/validate)
 import { posix } from 'node:path';
 import { nearestName } from '@corral/kit';
-import { contentDecoder } from '../read/content.js';
-import { byPlace } from './findings.js';
+import { createContentDecoder } from '../read/content.js';
+import { compareByPosition } from './findings.js';
 import type { Finding } from './findings.js';
-import { placeHint, typeHint, valueHint } from './key-hints.js';
+import { misplacedKeyHint, typeHint, valueHint } from './key-hints.js';
 import { ReferenceLines } from './reference-lines.js';
 import type { Path, PathPart } from './reference-lines.js';
 import { isRequestUri } from './request-uri.js';
-import { lookalike } from './value-advice.js';
+import { describeLookalike } from './value-advice.js';
 import { rules } from './rules.js';
 import type { RuleId } from './rules.js';
-import { schemas, typeName } from '../config/schema.js';
+import { schemas, goTypeName } from '../config/schema.js';
 import type { Release, Schema } from '../config/schema.js';
-import { entryOf } from '../read/tree.js';
-import { textLines } from '../read/text-lines.js';
+import { getEntry } from '../read/tree.js';
+import { splitLinesCached } from '../read/text-lines.js';
 import type { MapNode, Position, TreeNode } from '../read/tree-node.js';
 
 /** Searching for a similar key is slow, so only this many distinct unknown keys per section get a suggestion. */
@@ -25,7 +25,7 @@ const keyLengthMax = 64;
 type FindingText = { readonly message: string; readonly hint: string | undefined };
 
 /** The path and source position of a key or list item. */
-type NodeLocation = Path & { readonly at: Position };
+type NodeLocation = Path & { readonly position: Position };
 
 export type ValidateOptions = {
   readonly release: Release;
@@ -44,7 +44,7 @@ export function validateTree(
   validator.checkDiscovery(root);
   validator.checkFiles(root);
   validator.checkMisplaced(root);
-  return validator.findings.sort(byPlace);
+  return validator.findings.sort(compareByPosition);
 }
 
 class Validator {
@@ -53,7 +53,7 @@ class Validator {
   readonly #withHints: boolean;
   /** Created on the first finding, because most files have none. */
   #referenceLines: ReferenceLines | undefined;
-  readonly #decode = contentDecoder();
+  readonly #decode = createContentDecoder();
   /**
    * Caches the message and hint of each unknown key, per section schema. A file with many unknown
    * keys usually repeats the same few.
@@ -67,8 +67,8 @@ class Validator {
 
   checkMap(node: MapNode, schema: Schema, parent?: NodeLocation): void {
     if (schema.kind !== 'map') return;
-    for (const { key, written: rawKey, keyAt: keyPosition, value } of node.entries) {
-      const location = { at: keyPosition, part: rawKey, above: parent, referenceLine: undefined };
+    for (const { key, rawKey, keyPosition, value } of node.entries) {
+      const location = { position: keyPosition, part: rawKey, parent, referenceLine: undefined };
       const valueSchema = schema.keys.get(key);
       if (valueSchema === undefined) {
         this.#reportUnknownKey(key, location, schema.keys);
@@ -123,7 +123,7 @@ class Validator {
       const hint = this.#withHints
         ? typeHint(node, schema, this.#firstCharOfValue(node, location))
         : undefined;
-      const message = `incorrect type for "${name}" (want ${typeName(schema)})`;
+      const message = `incorrect type for "${name}" (want ${goTypeName(schema)})`;
       this.#add('wrong-type', location, message, hint);
       return;
     }
@@ -131,8 +131,13 @@ class Validator {
       this.checkMap(node, schema, location);
     } else if (schema.kind === 'list' && node.kind === 'list') {
       for (const [i, item] of node.items.entries()) {
-        const itemLocation = { at: item.at, part: i, above: location, referenceLine: undefined };
-        this.#checkValue(`${name}[${i}]`, itemLocation, item, schema.of);
+        const itemLocation = {
+          position: item.position,
+          part: i,
+          parent: location,
+          referenceLine: undefined,
+        };
+        this.#checkValue(`${name}[${i}]`, itemLocation, item, schema.itemSchema);
       }
     } else if (schema.kind === 'string' && node.kind === 'scalar') {
       const { pattern } = schema;
@@ -148,10 +153,10 @@ class Validator {
    * after the key and its colon.
    */
   #firstCharOfValue(
-    { kind, at: valuePosition }: TreeNode,
-    { at: position }: NodeLocation,
+    { kind, position: valuePosition }: TreeNode,
+    { position }: NodeLocation,
   ): string | undefined {
-    const lines = textLines(this.#text);
+    const lines = splitLinesCached(this.#text);
     if (kind !== 'null') return lines[valuePosition.line - 1]?.[valuePosition.column - 1];
     const line = (lines[position.line - 1] ?? '').slice(position.column - 1);
     return line.replace(/^[^\s:]+\s*:\s*/, '')[0];
@@ -159,28 +164,28 @@ class Validator {
 
   /** Like the original, checks only the `etcd` section. */
   checkDiscovery(root: TreeNode): void {
-    const coreos = entryOf(root, 'coreos');
-    const etcd = entryOf(coreos?.value, 'etcd');
-    const discovery = entryOf(etcd?.value, 'discovery');
+    const coreos = getEntry(root, 'coreos');
+    const etcd = getEntry(coreos?.value, 'etcd');
+    const discovery = getEntry(etcd?.value, 'discovery');
     if (discovery === undefined || discovery.value.kind === 'null') return;
     const { value } = discovery;
     if (value.kind === 'scalar' && value.type === 'string' && isRequestUri(value.text)) return;
-    const path = [coreos?.written, etcd?.written, discovery.written];
+    const path = [coreos?.rawKey, etcd?.rawKey, discovery.rawKey];
     const hint = "use the URL returned by your discovery service's /new?size=3";
-    const location = createLocation(discovery.keyAt, path);
+    const location = createLocation(discovery.keyPosition, path);
     this.#add('discovery-url', location, 'discovery URL is not valid', hint);
   }
 
   checkFiles(root: TreeNode): void {
-    const files = entryOf(root, 'write_files');
+    const files = getEntry(root, 'write_files');
     const items = files?.value.kind === 'list' ? files.value.items : [];
-    for (const [i, item] of items.entries()) this.#checkFile(item, [files?.written, i]);
+    for (const [i, item] of items.entries()) this.#checkFile(item, [files?.rawKey, i]);
   }
 
   #checkFile(item: TreeNode, path: readonly PathPart[]): void {
-    const pathEntry = entryOf(item, 'path');
-    const encoding = entryOf(item, 'encoding');
-    const content = entryOf(item, 'content');
+    const pathEntry = getEntry(item, 'path');
+    const encoding = getEntry(item, 'encoding');
+    const content = getEntry(item, 'content');
     if (encoding?.value.kind === 'scalar') {
       const name = encoding.value.text;
       const bytes =
@@ -189,7 +194,10 @@ class Validator {
           : Buffer.from('<invalid Value>');
       const decoded = this.#decode(bytes, name);
       if (!decoded.ok) {
-        const location = createLocation((content ?? encoding).keyAt, [...path, content?.written]);
+        const location = createLocation((content ?? encoding).keyPosition, [
+          ...path,
+          content?.rawKey,
+        ]);
         const message = `content cannot be decoded as ${JSON.stringify(name)}`;
         this.#add('undecodable-content', location, message, decoded.reason);
       }
@@ -200,15 +208,15 @@ class Validator {
     const cleanPath = posix.normalize(pathEntry.value.text).replace(/^\/+/, '/');
     if (!posix.dirname(cleanPath).startsWith('/usr')) return;
     const message = 'file cannot be written to a read-only filesystem';
-    const location = createLocation(pathEntry.keyAt, [...path, pathEntry.written]);
+    const location = createLocation(pathEntry.keyPosition, [...path, pathEntry.rawKey]);
     this.#add('read-only-path', location, message, 'write it under /etc or /opt');
   }
 
   checkMisplaced(root: TreeNode): void {
-    const coreos = entryOf(root, 'coreos');
-    const misplaced = entryOf(coreos?.value, 'write_files');
+    const coreos = getEntry(root, 'coreos');
+    const misplaced = getEntry(coreos?.value, 'write_files');
     if (misplaced === undefined) return;
-    const location = createLocation(misplaced.keyAt, [coreos?.written, misplaced.written]);
+    const location = createLocation(misplaced.keyPosition, [coreos?.rawKey, misplaced.rawKey]);
     this.#add('misplaced-key', location, "write_files doesn't belong under coreos");
   }
 
@@ -217,7 +225,7 @@ class Validator {
   }
 
   #createFinding(rule: RuleId, location: NodeLocation, message: string, hint?: string): Finding {
-    const { line, column } = location.at;
+    const { line, column } = location.position;
     this.#referenceLines ??= new ReferenceLines(this.#text);
     const referenceLine = this.#referenceLines.lineOf(location);
     return { rule, severity: rules[rule].severity, line, column, referenceLine, message, hint };
@@ -230,17 +238,17 @@ function keyHint(
   location: NodeLocation,
   knownKeys: ReadonlyMap<string, Schema> = new Map(),
 ): string | undefined {
-  const lookalikeName = lookalike(key);
+  const lookalikeName = describeLookalike(key);
   if (lookalikeName !== undefined) return `this key contains ${lookalikeName}: retype it`;
   const names = [...knownKeys.keys()].filter((name) => name !== 'etcd');
   const suggestion = nearestName(key, names);
   if (suggestion !== undefined) return `did you mean ${suggestion.replaceAll('_', '-')}?`;
-  return placeHint(key, findParentKey(location));
+  return misplacedKeyHint(key, findParentKey(location));
 }
 
 function createLocation(position: Position, path: readonly PathPart[]): NodeLocation {
   const parent = path.length > 1 ? createLocation(position, path.slice(0, -1)) : undefined;
-  return { at: position, part: path.at(-1), above: parent, referenceLine: undefined };
+  return { position, part: path.at(-1), parent, referenceLine: undefined };
 }
 
 function matchesSchema(node: TreeNode, schema: Schema): boolean {
@@ -263,7 +271,7 @@ function matchesSchema(node: TreeNode, schema: Schema): boolean {
 }
 
 /** Returns the nearest enclosing key, with underscores for hyphens, or undefined at the top level. */
-function findParentKey({ above: parent }: Path): string | undefined {
+function findParentKey({ parent }: Path): string | undefined {
   if (parent === undefined) return undefined;
   return typeof parent.part === 'string' ? parent.part.replaceAll('-', '_') : findParentKey(parent);
 }

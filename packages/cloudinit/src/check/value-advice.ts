@@ -1,9 +1,9 @@
 // Advice about values that are valid but probably unintended: unknown variables, typographic
 // quotes, decimal permissions and trailing backslashes.
-import { findLookalike, nameCharacter } from '../read/characters.js';
+import { findLookalike, describeCharacter } from '../read/characters.js';
 import { cloudConfigSchema } from '../config/schema.js';
 import type { Schema } from '../config/schema.js';
-import { placeholderIn, unknownVariable } from '../config/placeholders.js';
+import { findPlaceholder, findUnknownVariable } from '../config/placeholders.js';
 import type { Advice } from './findings.js';
 import type { Source } from './source.js';
 import type { ScalarNode, TreeNode } from '../read/tree-node.js';
@@ -34,7 +34,7 @@ export function adviseOnValues(
     });
   }
   if (node.kind === 'list') {
-    const itemSchema = schema.kind === 'list' ? schema.of : schema;
+    const itemSchema = schema.kind === 'list' ? schema.itemSchema : schema;
     return node.items.flatMap((item) => adviseOnValues(item, source, itemSchema, path));
   }
   if (node.kind === 'null') return [];
@@ -48,22 +48,22 @@ export function adviseOnValues(
       : undefined);
   if (advice === undefined) return [];
   const { part, ...details } = advice;
-  return [{ at: part === undefined ? node.at : source.partOf(node, part), ...details }];
+  return [{ position: part === undefined ? node.position : source.locate(node, part), ...details }];
 }
 
 /** `part` is the substring of the value that the advice points at. */
-type ValueAdvice = Omit<Advice, 'at'> & { readonly part?: string };
+type ValueAdvice = Omit<Advice, 'position'> & { readonly part?: string };
 
-export const putValue = 'replace it with a value';
+export const fillInHint = 'replace it with a value';
 
 /** Returns the name of the first character in `text` that only looks like an ASCII character, if any. */
-export function lookalike(text: string): string | undefined {
+export function describeLookalike(text: string): string | undefined {
   const character = findLookalike(text);
-  return character === undefined ? undefined : nameCharacter(character);
+  return character === undefined ? undefined : describeCharacter(character);
 }
 
 function checkLookalike({ text }: ScalarNode): ValueAdvice | undefined {
-  const lookalikeName = lookalike(text);
+  const lookalikeName = describeLookalike(text);
   if (lookalikeName === undefined) return undefined;
   return {
     rule: 'strange-character',
@@ -73,14 +73,14 @@ function checkLookalike({ text }: ScalarNode): ValueAdvice | undefined {
 }
 
 function checkPlaceholder({ text }: ScalarNode, path: readonly string[]): ValueAdvice | undefined {
-  const part = placeholderIn(text);
+  const part = findPlaceholder(text);
   if (part === undefined) return undefined;
   const rule = /^etcd2?$/.test(path[1] ?? '') ? 'unfilled-etcd2' : 'placeholder';
-  return { rule, part, message: `${part} was never filled in`, hint: putValue };
+  return { rule, part, message: `${part} was never filled in`, hint: fillInHint };
 }
 
 function checkUnknownVariable({ text }: ScalarNode): ValueAdvice | undefined {
-  const part = unknownVariable(text);
+  const part = findUnknownVariable(text);
   if (part === undefined) return undefined;
   const unbraced = part.replace(/[{}]/g, '');
   const isSupportedVariable = /^\$(public|private)_ipv[46]$/.test(unbraced);
@@ -97,7 +97,7 @@ function checkUnknownVariable({ text }: ScalarNode): ValueAdvice | undefined {
 
 /** YAML serializers write 0644 as 420, which is then read as 0420. */
 function checkDecimalMode({ text }: ScalarNode): ValueAdvice | undefined {
-  const intendedMode = decimalAsMode(text);
+  const intendedMode = decimalToOctalMode(text);
   // A number that contains 8 or 9 is not a valid mode, and the validator reports it.
   if (intendedMode === undefined || commonModes.has(text) || /[89]/.test(text)) return undefined;
   return {
@@ -111,7 +111,7 @@ function checkDecimalMode({ text }: ScalarNode): ValueAdvice | undefined {
  * Converts a decimal number to the octal mode that it stands for. Returns undefined unless that is
  * a common mode.
  */
-export function decimalAsMode(text: string): string | undefined {
+export function decimalToOctalMode(text: string): string | undefined {
   const mode = /^\d{3}$/.test(text) ? Number(text).toString(8) : '';
   return commonModes.has(mode) ? mode : undefined;
 }

@@ -1,6 +1,6 @@
 // Decodes a YAML tree into a typed config. As in the original, a value of the wrong type is
 // dropped. The validator reports it.
-import { valueOf } from '../read/tree.js';
+import { getValue } from '../read/tree.js';
 import type { TreeNode } from '../read/tree-node.js';
 import type { Assignment, CloudConfig, UserConfig } from './cloud-config.js';
 import { readDiscovery } from './discovery.js';
@@ -16,12 +16,12 @@ import {
 
 /** Returns a config with no settings. */
 export function emptyConfig(): CloudConfig {
-  return decode({ kind: 'null', at: { line: 1, column: 1 } });
+  return decodeConfig({ kind: 'null', position: { line: 1, column: 1 } });
 }
 
-export function decode(root: TreeNode): CloudConfig {
-  const coreos = valueOf(root, 'coreos');
-  const section = (name: string): TreeNode | undefined => valueOf(coreos, name);
+export function decodeConfig(root: TreeNode): CloudConfig {
+  const coreos = getValue(root, 'coreos');
+  const section = (name: string): TreeNode | undefined => getValue(coreos, name);
   const etcd = decodeAssignments(section('etcd'), etcdOptions);
   const etcd2 = decodeAssignments(section('etcd2'), etcd2Options);
   const isForOldEtcd = etcd2.length === 0 && etcd.length > 0;
@@ -35,7 +35,7 @@ export function decode(root: TreeNode): CloudConfig {
       owner: getString(item, 'owner'),
       permissions: getString(item, 'permissions'),
       encoding: getString(item, 'encoding'),
-      line: item.at.line,
+      line: item.position.line,
     })),
     manageEtcHosts: getString(root, 'manage_etc_hosts'),
     etcd,
@@ -57,9 +57,9 @@ export function decode(root: TreeNode): CloudConfig {
       dropIns: getMapItems(item, 'drop_ins').map((dropIn) => ({
         name: getString(dropIn, 'name'),
         content: getString(dropIn, 'content'),
-        line: dropIn.at.line,
+        line: dropIn.position.line,
       })),
-      line: item.at.line,
+      line: item.position.line,
     })),
     lines: new Map([...collectKeyLines(root, ''), ...collectKeyLines(coreos, 'coreos.')]),
   };
@@ -70,7 +70,7 @@ function collectKeyLines(
   prefix: string,
 ): (readonly [string, number])[] {
   if (node?.kind !== 'map') return [];
-  return node.entries.map(({ key, keyAt: keyPosition }) => [`${prefix}${key}`, keyPosition.line]);
+  return node.entries.map(({ key, keyPosition }) => [`${prefix}${key}`, keyPosition.line]);
 }
 
 function decodeUser(item: TreeNode): UserConfig {
@@ -98,7 +98,7 @@ function decodeUser(item: TreeNode): UserConfig {
         .filter((url) => url !== '')
         .map((url) => ({ kind: 'url', url }) as const),
     ],
-    line: item.at.line,
+    line: item.position.line,
   };
 }
 
@@ -106,7 +106,7 @@ function decodeUser(item: TreeNode): UserConfig {
 function decodeAssignments(node: TreeNode | undefined, options: readonly Option[]): Assignment[] {
   const assignments: Assignment[] = [];
   for (const { key, type, variable } of options) {
-    const value = valueOf(node, key);
+    const value = getValue(node, key);
     if (value?.kind !== 'scalar') continue;
     const rendered = renderOption(value, type);
     if (rendered !== undefined) assignments.push({ variable, value: rendered });
@@ -131,7 +131,7 @@ function renderOption(
     case 'float': {
       if (node.type !== 'int' && node.type !== 'float') return undefined;
       const value = Number(node.value);
-      return value === 0 ? undefined : goFloat(value);
+      return value === 0 ? undefined : formatGoFloat(value);
     }
     default:
       return type satisfies never;
@@ -142,7 +142,7 @@ function renderOption(
  * Formats a number as Go does: with the fewest digits that identify it, and in exponent form below
  * 1e-4 and from 1e6 up.
  */
-export function goFloat(value: number): string {
+export function formatGoFloat(value: number): string {
   if (Number.isNaN(value)) return 'NaN';
   if (!Number.isFinite(value)) return value < 0 ? '-Inf' : '+Inf';
   const [digits = '', exponent = '0'] = value.toExponential().split('e');
@@ -161,28 +161,28 @@ function getStringMap(node: TreeNode | undefined, keys: readonly string[]): Map<
 }
 
 function getString(node: TreeNode | undefined, key: string): string {
-  const value = valueOf(node, key);
+  const value = getValue(node, key);
   return value?.kind === 'scalar' ? value.text : '';
 }
 
 function getBytes(node: TreeNode | undefined, key: string): Buffer {
-  const value = valueOf(node, key);
+  const value = getValue(node, key);
   if (value?.kind !== 'scalar') return Buffer.alloc(0);
   return value.bytes ?? Buffer.from(value.text);
 }
 
 function getBool(node: TreeNode | undefined, key: string): boolean {
-  const value = valueOf(node, key);
+  const value = getValue(node, key);
   return value?.kind === 'scalar' && value.type === 'bool' && value.value === true;
 }
 
 function getMapItems(node: TreeNode | undefined, key: string): readonly TreeNode[] {
-  const value = valueOf(node, key);
+  const value = getValue(node, key);
   return value?.kind === 'list' ? value.items.filter((item) => item.kind === 'map') : [];
 }
 
 function getStrings(node: TreeNode | undefined, key: string): readonly string[] {
-  const value = valueOf(node, key);
+  const value = getValue(node, key);
   if (value?.kind !== 'list') return [];
   return value.items.flatMap((item) =>
     item.kind === 'scalar' ? [item.text] : item.kind === 'null' ? [''] : [],

@@ -1,7 +1,7 @@
 // Determines from the config how a node's etcd2 finds its cluster, and detects discovery URLs that
 // were never filled in.
-import { placeholderIn, unknownVariable } from './placeholders.js';
-import { entryOf, valueOf } from '../read/tree.js';
+import { findPlaceholder, findUnknownVariable } from './placeholders.js';
+import { getEntry, getValue } from '../read/tree.js';
 import type { Position, TreeNode } from '../read/tree-node.js';
 
 export type Discovery =
@@ -29,24 +29,24 @@ const dummyTokenPattern =
 /** Reads the etcd2 section, or the etcd 0.4 section if there is no etcd2 section. */
 export function readDiscovery(coreos: TreeNode | undefined): Discovery {
   const name = ['etcd2', 'etcd'].find((sectionName) => {
-    const section = valueOf(coreos, sectionName);
+    const section = getValue(coreos, sectionName);
     return section?.kind === 'map' && section.entries.length > 0;
   });
   if (name === undefined) return { kind: 'none' };
-  const section = valueOf(coreos, name);
-  const value = valueOf(section, 'discovery');
+  const section = getValue(coreos, name);
+  const value = getValue(section, 'discovery');
   if (value?.kind === 'scalar' && value.text !== '') {
     const problem = findDiscoveryUrlProblem(value.text);
     if (problem === undefined) return { kind: 'url', url: value.text };
-    return { kind: 'unfilled', value: value.text, problem, ...value.at };
+    return { kind: 'unfilled', value: value.text, problem, ...value.position };
   }
   const isStatic = ['initial_cluster', 'discovery_srv'].some((key) => {
-    const setting = valueOf(section, key);
+    const setting = getValue(section, key);
     return setting?.kind === 'scalar' && setting.text !== '';
   });
   if (isStatic) return { kind: 'static' };
-  const key = entryOf(section, 'discovery') ?? entryOf(coreos, name);
-  return { kind: 'missing', ...(key?.keyAt ?? { line: 1, column: 1 }) };
+  const key = getEntry(section, 'discovery') ?? getEntry(coreos, name);
+  return { kind: 'missing', ...(key?.keyPosition ?? { line: 1, column: 1 }) };
 }
 
 /** Describes what is wrong with a discovery URL. Returns undefined if it is usable. */
@@ -54,7 +54,9 @@ function findDiscoveryUrlProblem(value: string): string | undefined {
   // Address variables are substituted before etcd2 sees the URL.
   const url = value.replace(/\$(?:public|private)_ipv[46]/g, '10.0.0.1');
   const placeholder =
-    placeholderIn(url) ?? unknownVariable(url) ?? (dummyTokenPattern.test(url) ? url : undefined);
+    findPlaceholder(url) ??
+    findUnknownVariable(url) ??
+    (dummyTokenPattern.test(url) ? url : undefined);
   if (placeholder !== undefined) return `${placeholder} was never filled in`;
   if (!/^https?:\/\/[^/]/.test(url)) return `${value} is not a URL`;
   const token = /^https?:\/\/[^/]+\/(?:.*\/)?([^/?#]+)\/?(?:[?#].*)?$/.exec(url)?.[1];

@@ -20,16 +20,16 @@ const unitPlaceholderPattern = anyOf([
 const unknownVariablePattern = /\$(?!(?:public|private)_ipv[46])(?:\{\w+\}|[A-Za-z_]\w*)/;
 
 /** Returns the first placeholder in `value`, if any. */
-export function placeholderIn(value: string): string | undefined {
+export function findPlaceholder(value: string): string | undefined {
   return placeholderPattern.exec(value)?.[0];
 }
 
-export function placeholderInUnit(line: string): string | undefined {
+export function findUnitPlaceholder(line: string): string | undefined {
   return unitPlaceholderPattern.exec(line)?.[0];
 }
 
 /** Returns the first `$name` or `${name}` that is not substituted, if any. */
-export function unknownVariable(value: string): string | undefined {
+export function findUnknownVariable(value: string): string | undefined {
   return unknownVariablePattern.exec(value)?.[0];
 }
 

@@ -11,7 +11,7 @@ import {
 
 export type Schema =
   | { readonly kind: 'string' | 'bool' | 'int' | 'float'; readonly pattern?: RegExp }
-  | { readonly kind: 'list'; readonly of: Schema }
+  | { readonly kind: 'list'; readonly itemSchema: Schema }
   | {
       readonly kind: 'map';
       readonly keys: ReadonlyMap<string, Schema>;
@@ -20,7 +20,7 @@ export type Schema =
 
 const stringSchema: Schema = { kind: 'string' };
 const boolSchema: Schema = { kind: 'bool' };
-const stringListSchema: Schema = { kind: 'list', of: stringSchema };
+const stringListSchema: Schema = { kind: 'list', itemSchema: stringSchema };
 
 function patternSchema(expression: RegExp): Schema {
   return { kind: 'string', pattern: expression };
@@ -105,7 +105,7 @@ const unitSchema = mapSchema({
   content: stringSchema,
   command: patternSchema(commandPattern),
   mask: boolSchema,
-  drop_ins: { kind: 'list', of: mapSchema({ name: stringSchema, content: stringSchema }) },
+  drop_ins: { kind: 'list', itemSchema: mapSchema({ name: stringSchema, content: stringSchema }) },
 });
 
 /** The final release (1.14) targets a CoreOS that no longer ships etcd2 and fleet. */
@@ -153,13 +153,13 @@ function buildSchema(strategy: RegExp, deprecated: Readonly<Record<string, strin
           group: stringSchema,
           server: stringSchema,
         }),
-        units: { kind: 'list', of: unitSchema },
+        units: { kind: 'list', itemSchema: unitSchema },
       },
       deprecated,
     ),
     write_files: {
       kind: 'list',
-      of: mapSchema({
+      itemSchema: mapSchema({
         path: stringSchema,
         content: stringSchema,
         owner: stringSchema,
@@ -168,7 +168,7 @@ function buildSchema(strategy: RegExp, deprecated: Readonly<Record<string, strin
       }),
     },
     hostname: stringSchema,
-    users: { kind: 'list', of: userSchema },
+    users: { kind: 'list', itemSchema: userSchema },
     manage_etc_hosts: stringSchema,
   });
 }
@@ -185,14 +185,14 @@ export function isRelease(name: string): name is Release {
 }
 
 /** Returns the Go type name that the original prints for an expected type. */
-export function typeName(schema: Schema): string {
+export function goTypeName(schema: Schema): string {
   switch (schema.kind) {
     case 'map':
       return 'struct';
     case 'float':
       return 'float64';
     case 'list':
-      return `[]${schema.of.kind === 'map' ? 'struct' : schema.of.kind}`;
+      return `[]${schema.itemSchema.kind === 'map' ? 'struct' : schema.itemSchema.kind}`;
     case 'string':
     case 'bool':
     case 'int':

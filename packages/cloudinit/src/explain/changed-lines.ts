@@ -18,7 +18,7 @@ const cellsMax = 4_000_000;
  * Returns hunks with three lines of context, or nothing if the texts are equal. `display` holds the
  * printable version of each compared line, for example with secrets hidden.
  */
-export function changedLines(
+export function diffLines(
   before: readonly string[],
   after: readonly string[],
   display: { readonly before: readonly string[]; readonly after: readonly string[] } = {

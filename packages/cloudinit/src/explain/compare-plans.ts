@@ -1,9 +1,9 @@
 // Compares two plans by their effects on a node. Secrets are compared, but hidden in the output.
 import type { Step } from '../apply/plan.js';
-import { changedLines } from './changed-lines.js';
-import { effectsOf } from './effects.js';
+import { diffLines } from './changed-lines.js';
+import { computeEffects } from './effects.js';
 import type { Effect, EffectKind } from './effects.js';
-import { hideSecrets, isSecretName, notShown, withoutSecrets } from './secrets.js';
+import { hideSecrets, isSecretName, redactedText, redactLines } from './secrets.js';
 
 export type PlanChange = {
   readonly kind: EffectKind;
@@ -26,7 +26,7 @@ export function comparePlans(
   after: readonly Step[],
   { secrets: showSecrets = false }: { readonly secrets?: boolean } = {},
 ): readonly PlanChange[] {
-  const [oldEffects, newEffects] = [effectsOf(before), effectsOf(after)];
+  const [oldEffects, newEffects] = [computeEffects(before), computeEffects(after)];
   return [...new Set([...oldEffects.keys(), ...newEffects.keys()])].flatMap((key) => {
     const change = compareEffects(oldEffects.get(key), newEffects.get(key), showSecrets);
     return change === undefined ? [] : [change];
@@ -44,16 +44,19 @@ function compareEffects(
       ? undefined
       : { kind, subject, change: 'changed', facts: [] };
   const names = [
-    ...new Set([...(oldEffect?.facts.keys() ?? []), ...(newEffect?.facts.keys() ?? [])]),
+    ...new Set([...(oldEffect?.attributes.keys() ?? []), ...(newEffect?.attributes.keys() ?? [])]),
   ];
   const attributes = names.flatMap((name) => {
-    const [a, b] = [oldEffect?.facts.get(name) ?? null, newEffect?.facts.get(name) ?? null];
+    const [a, b] = [
+      oldEffect?.attributes.get(name) ?? null,
+      newEffect?.attributes.get(name) ?? null,
+    ];
     if (a === b) return [];
     const redact = (value: string | null): string | null =>
       value === null || showSecrets
         ? value
         : isSecretName(`${subject} ${name}`)
-          ? notShown
+          ? redactedText
           : hideSecrets(value);
     return [{ name, before: redact(a), after: redact(b) }];
   });
@@ -76,15 +79,15 @@ function diffContent(
   if (a === undefined || b === undefined || a.equals(b)) return [];
   const isText = [a, b].every((bytes) => Buffer.from(bytes.toString()).equals(bytes));
   if (!isText) return [`binary content: ${a.length} bytes before, ${b.length} bytes now`];
-  const isPrivate = [oldEffect, newEffect].some(({ facts: attributes }) =>
+  const isPrivate = [oldEffect, newEffect].some(({ attributes }) =>
     /00$/.test(attributes.get('mode') ?? ''),
   );
   if (isPrivate && !showSecrets)
     return ['the content differs (hidden, because only its owner may read it)'];
   const [before, after] = [toDiffLines(a), toDiffLines(b)];
-  if (showSecrets) return changedLines(before, after);
-  const redacted = { before: withoutSecrets(before), after: withoutSecrets(after) };
-  return changedLines(before, after, redacted);
+  if (showSecrets) return diffLines(before, after);
+  const redacted = { before: redactLines(before), after: redactLines(after) };
+  return diffLines(before, after, redacted);
 }
 
 /** Marks a last line that has no newline, so that it differs from the same line with one. */
@@ -97,6 +100,8 @@ function toDiffLines(bytes: Buffer): readonly string[] {
 /** Compares the order of only those items that both plans contain. */
 function hasSameOrder(oldEffect: Effect | undefined, newEffect: Effect | undefined): boolean {
   const commonKeys = (effect: Effect | undefined, other: Effect | undefined): string =>
-    [...(effect?.facts.keys() ?? [])].filter((key) => other?.facts.has(key) === true).join('\n');
+    [...(effect?.attributes.keys() ?? [])]
+      .filter((key) => other?.attributes.has(key) === true)
+      .join('\n');
   return commonKeys(oldEffect, newEffect) === commonKeys(newEffect, oldEffect);
 }

@@ -2,12 +2,12 @@
 // setting. Two plans with equal effects produce equal nodes, however their cloud-configs are
 // written.
 import { posix } from 'node:path';
-import { whose } from '../apply/keys.js';
+import { describeKeySource } from '../apply/keys.js';
 import type { Step } from '../apply/plan.js';
 import type { UserConfig } from '../config/cloud-config.js';
-import { settingsOf } from './settings.js';
-import { isShippedUser, keyName, rightsOf } from './step-words.js';
-import { unitPlace } from './unit-place.js';
+import { parseGeneratedDropIn } from './settings.js';
+import { isBuiltinUser, formatKeyName, formatModeAndOwner } from './step-words.js';
+import { parseUnitPath } from './unit-place.js';
 
 export type EffectKind =
   | 'hostname'
@@ -23,20 +23,20 @@ export type Effect = {
   readonly kind: EffectKind;
   readonly subject: string;
   /** Attribute values by name, such as "mode": "0644". */
-  readonly facts: Map<string, string>;
+  readonly attributes: Map<string, string>;
   /** The content, if the effect is a file. */
   bytes?: Buffer;
 };
 
 /** Returns the effects, keyed by kind and subject. */
-export function effectsOf(steps: readonly Step[]): ReadonlyMap<string, Effect> {
+export function computeEffects(steps: readonly Step[]): ReadonlyMap<string, Effect> {
   const collector = new EffectCollector();
   for (const step of steps) collector.add(step);
-  return collector.found;
+  return collector.effects;
 }
 
 class EffectCollector {
-  readonly found = new Map<string, Effect>();
+  readonly effects = new Map<string, Effect>();
 
   add(step: Step): void {
     switch (step.kind) {
@@ -48,11 +48,11 @@ class EffectCollector {
         break;
       case 'ssh-keys':
         for (const key of step.keys) {
-          this.#set('ssh-key', `${keyName(key)} of ${step.user}`, { [key.trim()]: '' });
+          this.#set('ssh-key', `${formatKeyName(key)} of ${step.user}`, { [key.trim()]: '' });
         }
         break;
       case 'import-keys':
-        this.#set('ssh-key', `all of ${whose(step.from)} of ${step.user}`, {});
+        this.#set('ssh-key', `all of ${describeKeySource(step.from)} of ${step.user}`, {});
         break;
       case 'file':
         this.#addFile(step);
@@ -75,7 +75,7 @@ class EffectCollector {
         this.#set('unit', step.unit, { enabled: step.runtime ? 'until the next boot' : 'yes' });
         break;
       case 'unit-command': {
-        const { facts: attributes } = this.#set('unit', step.unit, {});
+        const { attributes } = this.#set('unit', step.unit, {});
         const previousCommands = attributes.get('command');
         attributes.set(
           'command',
@@ -99,7 +99,7 @@ class EffectCollector {
   #addUser(user: UserConfig): void {
     const { name, passwd, gecos, homedir, primaryGroup, groups, shell } = user;
     const password = passwd === '' ? {} : { password: passwd };
-    if (isShippedUser(name)) {
+    if (isBuiltinUser(name)) {
       if (passwd !== '') this.#set('user', name, password);
       return;
     }
@@ -129,8 +129,8 @@ class EffectCollector {
 
   #addFile(step: Step & { readonly kind: 'file' }): void {
     const { path, bytes } = step;
-    const unitLocation = unitPlace(path);
-    const settings = settingsOf(path, bytes.toString());
+    const unitLocation = parseUnitPath(path);
+    const settings = parseGeneratedDropIn(path, bytes.toString());
     for (const { name, value } of settings ?? []) {
       this.#set('setting', `${unitLocation?.unit.replace(/\.service$/, '') ?? ''} ${name}`, {
         value,
@@ -145,21 +145,25 @@ class EffectCollector {
         : [unitLocation.unit, unitLocation.dropIn ?? []].flat().join(' ');
     const effect = this.#set(kind, subject, {
       ...(unitLocation === undefined ? {} : { folder: posix.dirname(path) }),
-      ...rightsOf(step),
+      ...formatModeAndOwner(step),
     });
     effect.bytes = bytes;
   }
 
   #recordOrder(subject: string, item: string): void {
-    const { facts: attributes } = this.#set('order', subject, {});
+    const { attributes } = this.#set('order', subject, {});
     attributes.set(item, String(attributes.size));
   }
 
   #set(kind: EffectKind, subject: string, attributes: Readonly<Record<string, string>>): Effect {
     const key = `${kind} ${subject}`;
-    const effect = this.found.get(key) ?? { kind, subject, facts: new Map<string, string>() };
-    for (const [name, value] of Object.entries(attributes)) effect.facts.set(name, value);
-    this.found.set(key, effect);
+    const effect = this.effects.get(key) ?? {
+      kind,
+      subject,
+      attributes: new Map<string, string>(),
+    };
+    for (const [name, value] of Object.entries(attributes)) effect.attributes.set(name, value);
+    this.effects.set(key, effect);
     return effect;
   }
 }

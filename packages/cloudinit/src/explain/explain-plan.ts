@@ -1,14 +1,20 @@
 // Describes the steps of a plan in English, as data for terminals, web pages and programs. The
 // descriptions never contain secrets.
 import { escapeControls } from '@corral/kit';
-import { whose } from '../apply/keys.js';
+import { describeKeySource } from '../apply/keys.js';
 import { planCloudConfig } from '../apply/plan.js';
 import type { Step } from '../apply/plan.js';
 import type { CloudConfig } from '../config/cloud-config.js';
 import type { Addresses } from '../read/substitute.js';
-import { commandWords, hostsWords, keysWords, rightsOf, userWords } from './step-words.js';
-import { unitPlace } from './unit-place.js';
-import { settingsOf, withoutSecret } from './settings.js';
+import {
+  describeCommand,
+  etcHostsDescription,
+  describeKeys,
+  formatModeAndOwner,
+  describeUser,
+} from './step-words.js';
+import { parseUnitPath } from './unit-place.js';
+import { parseGeneratedDropIn, redactSetting } from './settings.js';
 import type { Setting } from './settings.js';
 
 export type ExplainedFile = {
@@ -51,11 +57,11 @@ export type StepWithContent = { readonly step: ExplainedStep; readonly bytes: Bu
 
 /** Explains the steps in execution order. */
 export function explainPlan(config: CloudConfig, addresses: Addresses): readonly ExplainedStep[] {
-  return explainWritten(config, addresses).map(({ step }) => step);
+  return explainPlanWithContent(config, addresses).map(({ step }) => step);
 }
 
 /** Like `explainPlan`, but includes the content of each file, which may contain secrets. */
-export function explainWritten(
+export function explainPlanWithContent(
   config: CloudConfig,
   addresses: Addresses,
 ): readonly StepWithContent[] {
@@ -106,11 +112,11 @@ function explainStep(step: Step, unitInfos: UnitInfos): Explanation | undefined 
     case 'hostname':
       return { kind: 'hostname', subject: step.name, words: `sets the host name to ${step.name}` };
     case 'user':
-      return { kind: 'user', subject: step.user.name, words: userWords(step.user) };
+      return { kind: 'user', subject: step.user.name, words: describeUser(step.user) };
     case 'ssh-keys':
-      return { kind: 'ssh-keys', subject: step.user, words: keysWords(step.user, step.keys) };
+      return { kind: 'ssh-keys', subject: step.user, words: describeKeys(step.user, step.keys) };
     case 'import-keys': {
-      const description = `authorizes the SSH keys of ${whose(step.from)} for ${step.user}`;
+      const description = `authorizes the SSH keys of ${describeKeySource(step.from)} for ${step.user}`;
       return { kind: 'ssh-keys', subject: step.user, words: description };
     }
     case 'file':
@@ -118,7 +124,7 @@ function explainStep(step: Step, unitInfos: UnitInfos): Explanation | undefined 
     case 'update-conf':
       return explainValues('/etc/coreos/update.conf', step.values);
     case 'etc-hosts':
-      return { kind: 'file', subject: '/etc/hosts', words: hostsWords };
+      return { kind: 'file', subject: '/etc/hosts', words: etcHostsDescription };
     case 'environment':
       return explainValues('/etc/environment', step.values);
     case 'mask':
@@ -133,7 +139,7 @@ function explainStep(step: Step, unitInfos: UnitInfos): Explanation | undefined 
       return {
         kind: 'command',
         subject: step.unit,
-        words: commandWords(step.command, step.unit),
+        words: describeCommand(step.command, step.unit),
       };
     case 'note':
     case 'problem':
@@ -157,8 +163,8 @@ function explainValues(file: string, values: readonly (readonly [string, string]
 
 function explainFile(step: Step & { readonly kind: 'file' }): Explanation {
   const { path, bytes } = step;
-  const file: ExplainedFile = { path, ...rightsOf(step), size: bytes.length };
-  const unitLocation = unitPlace(path);
+  const file: ExplainedFile = { path, ...formatModeAndOwner(step), size: bytes.length };
+  const unitLocation = parseUnitPath(path);
   if (unitLocation === undefined) {
     return { kind: 'file', subject: path, words: `writes ${path}`, file };
   }
@@ -167,9 +173,9 @@ function explainFile(step: Step & { readonly kind: 'file' }): Explanation {
     const lifetimeSuffix = path.startsWith('/run/') ? ' until the next boot' : '';
     return { kind: 'unit', subject: unit, words: `writes unit ${unit}${lifetimeSuffix}`, file };
   }
-  const settings = settingsOf(path, bytes.toString());
+  const settings = parseGeneratedDropIn(path, bytes.toString());
   if (settings !== undefined) {
-    const redactedSettings = settings.map(withoutSecret);
+    const redactedSettings = settings.map(redactSetting);
     return {
       kind: 'settings',
       subject: unit,
@@ -185,15 +191,18 @@ function explainFile(step: Step & { readonly kind: 'file' }): Explanation {
  * For each unit that the config writes files for: whether they include the unit file itself, and
  * whether any has an [Install] section.
  */
-type UnitInfos = ReadonlyMap<string, { readonly isWhole: boolean; readonly hasInstall: boolean }>;
+type UnitInfos = ReadonlyMap<
+  string,
+  { readonly hasUnitFile: boolean; readonly hasInstall: boolean }
+>;
 
 function collectUnitInfos(steps: readonly Step[]): UnitInfos {
-  const unitInfos = new Map<string, { isWhole: boolean; hasInstall: boolean }>();
+  const unitInfos = new Map<string, { hasUnitFile: boolean; hasInstall: boolean }>();
   for (const step of steps) {
-    const unitLocation = step.kind === 'file' ? unitPlace(step.path) : undefined;
+    const unitLocation = step.kind === 'file' ? parseUnitPath(step.path) : undefined;
     if (step.kind !== 'file' || unitLocation === undefined) continue;
-    const info = unitInfos.get(unitLocation.unit) ?? { isWhole: false, hasInstall: false };
-    info.isWhole ||= unitLocation.dropIn === undefined;
+    const info = unitInfos.get(unitLocation.unit) ?? { hasUnitFile: false, hasInstall: false };
+    info.hasUnitFile ||= unitLocation.dropIn === undefined;
     info.hasInstall ||= /^[ \t]*\[Install\]/m.test(step.bytes.toString());
     unitInfos.set(unitLocation.unit, info);
   }
@@ -206,7 +215,7 @@ function collectUnitInfos(steps: readonly Step[]): UnitInfos {
  */
 function describeEnable(unit: string, unitInfos: UnitInfos): string {
   const info = unitInfos.get(unit);
-  return info?.isWhole === true && !info.hasInstall
+  return info?.hasUnitFile === true && !info.hasInstall
     ? `enables ${unit}, which has no effect: it has no [Install] section`
     : `enables ${unit}, so it starts at boot`;
 }

@@ -1,7 +1,7 @@
 // Redacts private keys, password hashes, passwords and tokens in text. It works line by line, so
 // that the redacted lines can still be counted and compared.
 
-export const notShown = '(not shown)';
+export const redactedText = '(not shown)';
 
 const privateKeyStartPattern = /-----BEGIN [A-Z ]*PRIVATE KEY-----/;
 const privateKeyEndPattern = /-----END [A-Z ]*PRIVATE KEY-----/;
@@ -27,15 +27,15 @@ const authHeaderPattern = /\b(Bearer|Basic) +[\w.~+/=-]{8,}/g;
 const urlPasswordPattern = /(:\/\/[^\s/:@]*:)[^\s/@]+@/g;
 
 /** Redacts the secrets in each line, including private keys that span several lines. */
-export function withoutSecrets(lines: readonly string[]): readonly string[] {
+export function redactLines(lines: readonly string[]): readonly string[] {
   let isInsideKey = false;
   return lines.map((line) => {
     const startsKey = privateKeyStartPattern.test(line);
     const wasInsideKey = isInsideKey;
     isInsideKey = (isInsideKey || startsKey) && !privateKeyEndPattern.test(line);
-    if (wasInsideKey && isInsideKey) return notShown;
+    if (wasInsideKey && isInsideKey) return redactedText;
     if (startsKey && !isInsideKey)
-      return line.replace(/KEY-----.*-----END/, `KEY-----${notShown}-----END`);
+      return line.replace(/KEY-----.*-----END/, `KEY-----${redactedText}-----END`);
     return wasInsideKey || startsKey ? line : hideSecrets(line);
   });
 }
@@ -43,11 +43,11 @@ export function withoutSecrets(lines: readonly string[]): readonly string[] {
 /** Redacts the secrets in a single line. */
 export function hideSecrets(line: string): string {
   return line
-    .replace(passwordHashPattern, notShown)
-    .replace(authHeaderPattern, `$1 ${notShown}`)
-    .replace(urlPasswordPattern, `$1${notShown}@`)
-    .replace(secretFlagPattern, `$1${notShown}`)
-    .replace(secretAssignmentPattern, `$1${notShown}`);
+    .replace(passwordHashPattern, redactedText)
+    .replace(authHeaderPattern, `$1 ${redactedText}`)
+    .replace(urlPasswordPattern, `$1${redactedText}@`)
+    .replace(secretFlagPattern, `$1${redactedText}`)
+    .replace(secretAssignmentPattern, `$1${redactedText}`);
 }
 
 /** Whether a setting with this name holds a secret. */

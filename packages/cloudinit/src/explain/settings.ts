@@ -1,6 +1,6 @@
 // Recovers the settings of a cloud-config section from the drop-in generated for it, using the
 // section's key names.
-import { hideSecrets, isSecretName, notShown } from './secrets.js';
+import { hideSecrets, isSecretName, redactedText } from './secrets.js';
 
 export type Setting = { readonly name: string; readonly value: string };
 
@@ -10,7 +10,7 @@ const generatedDropInPattern = /\/20-cloudinit\.conf$/;
  * Returns the unredacted settings in a drop-in that was generated from a section, or undefined for
  * any other file.
  */
-export function settingsOf(path: string, text: string): readonly Setting[] | undefined {
+export function parseGeneratedDropIn(path: string, text: string): readonly Setting[] | undefined {
   const [firstLine, ...lines] = text.trimEnd().split('\n');
   if (!generatedDropInPattern.test(path) || firstLine !== '[Service]') return undefined;
   const matches = lines.map((line) => /^Environment="[A-Z\d]+_([A-Z\d_]+)=(.*)"$/.exec(line));
@@ -21,6 +21,6 @@ export function settingsOf(path: string, text: string): readonly Setting[] | und
   });
 }
 
-export function withoutSecret({ name, value }: Setting): Setting {
-  return { name, value: isSecretName(name) ? notShown : hideSecrets(value) };
+export function redactSetting({ name, value }: Setting): Setting {
+  return { name, value: isSecretName(name) ? redactedText : hideSecrets(value) };
 }

@@ -1,15 +1,15 @@
 // English descriptions of individual steps.
-import { keyFields, whyNoKey } from '../check/ssh-key.js';
+import { splitKeyFields, findSshKeyProblem } from '../check/ssh-key.js';
 import type { UserConfig } from '../config/cloud-config.js';
 
 const listedKeysMax = 3;
 
 /** Whether the user already exists on CoreOS before any cloud-config is applied. */
-export function isShippedUser(name: string): boolean {
+export function isBuiltinUser(name: string): boolean {
   return ['root', 'core'].includes(name);
 }
 
-export const hostsWords = 'maps the host name to 127.0.0.1 in /etc/hosts';
+export const etcHostsDescription = 'maps the host name to 127.0.0.1 in /etc/hosts';
 
 const commandDescriptions: Readonly<Record<string, (unit: string) => string>> = {
   start: (unit) => `starts ${unit}`,
@@ -21,14 +21,14 @@ const commandDescriptions: Readonly<Record<string, (unit: string) => string>> = 
   'reload-or-try-restart': (unit) => `reloads ${unit}, or restarts it if it is running`,
 };
 
-export function commandWords(command: string, unit: string): string {
+export function describeCommand(command: string, unit: string): string {
   return commandDescriptions[command]?.(unit) ?? `${command} ${unit}`;
 }
 
 /** For a user that already exists, only the password is set. */
-export function userWords(user: UserConfig): string {
+export function describeUser(user: UserConfig): string {
   const { name, passwd, groups, primaryGroup, shell, homedir, system, noCreateHome } = user;
-  if (isShippedUser(name)) {
+  if (isBuiltinUser(name)) {
     return passwd === ''
       ? `leaves user ${name} unchanged: it already exists on CoreOS`
       : `sets the password of user ${name}`;
@@ -45,22 +45,28 @@ export function userWords(user: UserConfig): string {
   return `creates ${system ? 'system user' : 'user'} ${name}: ${details.join('; ')}`;
 }
 
-export function keysWords(user: string, keys: readonly string[]): string {
-  const validKeys = keys.filter((key) => whyNoKey(key) === undefined);
+export function describeKeys(user: string, keys: readonly string[]): string {
+  const validKeys = keys.filter((key) => findSshKeyProblem(key) === undefined);
   const invalidCount = keys.length - validKeys.length;
   const invalidSuffix =
     invalidCount === 0
       ? ''
       : `; ${invalidCount} of the lines ${invalidCount === 1 ? 'is' : 'are'} not valid`;
   if (validKeys.length === 0) return `writes no usable SSH key for ${user}${invalidSuffix}`;
-  const names = validKeys.slice(0, listedKeysMax).map(keyName);
+  const names = validKeys.slice(0, listedKeysMax).map(formatKeyName);
   if (validKeys.length > listedKeysMax) names.push(`${validKeys.length - listedKeysMax} more`);
   const count = validKeys.length === 1 ? 'an SSH key' : `${validKeys.length} SSH keys`;
   return `authorizes ${count} for ${user}: ${names.join(', ')}${invalidSuffix}`;
 }
 
 /** Formats the mode in octal, such as "0644". The owner defaults to "root". */
-export function rightsOf({ mode, owner }: { readonly mode: number; readonly owner: string }): {
+export function formatModeAndOwner({
+  mode,
+  owner,
+}: {
+  readonly mode: number;
+  readonly owner: string;
+}): {
   readonly mode: string;
   readonly owner: string;
 } {
@@ -74,7 +80,7 @@ export function rightsOf({ mode, owner }: { readonly mode: number; readonly owne
  * Identifies a key by its comment, which is how people recognize their keys, or by its type if it
  * has no comment.
  */
-export function keyName(key: string): string {
-  const [type = '', , ...comment] = keyFields(key);
+export function formatKeyName(key: string): string {
+  const [type = '', , ...comment] = splitKeyFields(key);
   return comment.length === 0 ? `a key of type ${type}` : comment.join(' ');
 }

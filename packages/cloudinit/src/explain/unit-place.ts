@@ -9,7 +9,7 @@ export type UnitPath = {
 const unitPathPattern =
   /^\/(?:etc|run)\/systemd\/(?:system|network)\/([^/]+?\.[a-z]+)(?:\.d\/([^/]+\.conf))?$/;
 
-export function unitPlace(path: string): UnitPath | undefined {
+export function parseUnitPath(path: string): UnitPath | undefined {
   const [, unit, dropIn] = unitPathPattern.exec(path) ?? [];
   return unit === undefined ? undefined : { unit, dropIn };
 }

@@ -55,7 +55,7 @@ export function parseMac(text: string): string | undefined {
 }
 
 /** Returns Go's error message for an invalid MAC address. */
-export function noMac(text: string): string {
+export function invalidMacMessage(text: string): string {
   return text === '' ? 'invalid MAC address' : `address ${text}: invalid MAC address`;
 }
 

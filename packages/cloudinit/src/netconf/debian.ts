@@ -1,31 +1,31 @@
 // Converts the subset of Debian's interfaces(5) format that providers use: stanzas for interfaces,
 // bonds and VLANs.
 import { maskLength, parseAddress, parseCidr, parseMac } from './addresses.js';
-import { defaultIpv4, failed, networkFiles } from './interfaces.js';
-import type { Device, NetworkFiles, Route, Settings } from './interfaces.js';
+import { defaultIpv4, netconfError, renderNetworkFiles } from './interfaces.js';
+import type { Device, NetworkFiles, Route, AddressSettings } from './interfaces.js';
 import { stackInterfaces } from './stack.js';
 import type { Layer } from './stack.js';
 
 type StanzaOptions = {
-  readonly words: ReadonlyMap<string, readonly string[]>;
+  readonly argsByName: ReadonlyMap<string, readonly string[]>;
   /** Commands to run once the interface is up. */
   readonly commands: readonly string[];
 };
 
 export function convertDebian(network: unknown): NetworkFiles {
-  if (typeof network !== 'string') throw failed('the network configuration is not a string');
+  if (typeof network !== 'string') throw netconfError('the network configuration is not a string');
   const problems: string[] = [];
   const layers = splitStanzas(network).flatMap(([header = '', ...lines]) => {
     const [kind = '', ...args] = header.split(/\s+/);
-    if (args.length === 0) throw failed(`malformed stanza start ${JSON.stringify(header)}`);
+    if (args.length === 0) throw netconfError(`malformed stanza start ${JSON.stringify(header)}`);
     if (kind === 'auto') return [];
-    if (kind !== 'iface') throw failed(`unknown stanza ${JSON.stringify(kind)}`);
+    if (kind !== 'iface') throw netconfError(`unknown stanza ${JSON.stringify(kind)}`);
     const [name = '', , method = ''] = args;
-    if (args.length !== 3) throw failed('incorrect number of attributes');
+    if (args.length !== 3) throw netconfError('incorrect number of attributes');
     const layer = parseLayer(name, method, parseOptions(lines), problems);
     return method === 'loopback' && layer.device === undefined ? [] : [layer];
   });
-  return networkFiles(stackInterfaces(layers), problems);
+  return renderNetworkFiles(stackInterfaces(layers), problems);
 }
 
 /** Splits the text into stanzas. Each is a list of lines, starting with its header. */
@@ -35,7 +35,8 @@ function splitStanzas(text: string): string[][] {
     const line = rawLine.trim();
     if (line === '' || line.startsWith('#')) continue;
     if (/^(?:(?:auto|iface|mapping)(?:\s|$)|allow-)/.test(line)) stanzas.push([line]);
-    else if (stanzas.length === 0) throw failed(`missing stanza start ${JSON.stringify(line)}`);
+    else if (stanzas.length === 0)
+      throw netconfError(`missing stanza start ${JSON.stringify(line)}`);
     else stanzas.at(-1)?.push(line);
   }
   return stanzas;
@@ -44,7 +45,7 @@ function splitStanzas(text: string): string[][] {
 function parseOptions(lines: readonly string[]): StanzaOptions {
   const tokenizedLines = lines.map((line) => line.split(/\s+/));
   return {
-    words: new Map(tokenizedLines.map(([name = '', ...args]) => [name, args])),
+    argsByName: new Map(tokenizedLines.map(([name = '', ...args]) => [name, args])),
     commands: tokenizedLines
       .filter(([name]) => name === 'post-up')
       .map((args) => args.slice(1).join(' ')),
@@ -60,22 +61,22 @@ function parseLayer(
   const settings = parseSettings(name, method, options, problems);
   // `hwaddress` is validated on static and DHCP interfaces, but only applied to VLANs.
   const mac = settings.kind === 'none' ? undefined : parseHwaddress(name, options);
-  const { words: argsByName } = options;
+  const { argsByName } = options;
   const rawDevice = argsByName.get('vlan_raw_device');
   if (rawDevice !== undefined || name.includes('.')) {
     const device: Device = { kind: 'vlan', id: parseVlanId(name), mac };
-    if (rawDevice?.length === 1) return { name, settings, device, below: rawDevice };
+    if (rawDevice?.length === 1) return { name, settings, device, lowerDevices: rawDevice };
     problems.push(`VLAN ${name} has no parent interface: specify one with vlan_raw_device`);
-    return { name, settings, device, below: [] };
+    return { name, settings, device, lowerDevices: [] };
   }
   const lowerDevices = argsByName.get('bond-slaves');
-  if (lowerDevices === undefined) return { name, settings, below: [] };
+  if (lowerDevices === undefined) return { name, settings, lowerDevices: [] };
   const bondOptions = ['mode', 'miimon', 'lacp-rate'].flatMap((option) => {
     const [value] = argsByName.get(`bond-${option}`) ?? [];
     return value === undefined ? [] : [[option, value] as const];
   });
   const device: Device = { kind: 'bond', options: Object.fromEntries(bondOptions) };
-  return { name, settings, device, below: lowerDevices };
+  return { name, settings, device, lowerDevices };
 }
 
 function parseSettings(
@@ -83,29 +84,33 @@ function parseSettings(
   method: string,
   options: StanzaOptions,
   problems: string[],
-): Settings {
+): AddressSettings {
   if (method === 'static') return parseStaticSettings(name, options, problems);
   if (method === 'dhcp') return { kind: 'dhcp' };
   if (method === 'manual' || method === 'loopback') return { kind: 'none' };
-  throw failed(`invalid config method ${JSON.stringify(method)}`);
+  throw netconfError(`invalid config method ${JSON.stringify(method)}`);
 }
 
-function parseStaticSettings(name: string, options: StanzaOptions, problems: string[]): Settings {
+function parseStaticSettings(
+  name: string,
+  options: StanzaOptions,
+  problems: string[],
+): AddressSettings {
   const reportIgnored = (directive: string): void => {
     problems.push(`interface ${name}: "${directive}" is not supported and is ignored`);
   };
   const getSingleArg = (option: string): string => {
-    const args = options.words.get(option) ?? [];
+    const args = options.argsByName.get(option) ?? [];
     return args.length === 1 ? (args[0] ?? '') : '';
   };
   const address = parseAddress(getSingleArg('address'));
   const prefixLength =
     address === undefined ? undefined : maskLength(getSingleArg('netmask'), address);
   if (address === undefined || prefixLength === undefined) {
-    throw failed(`malformed static network config for ${JSON.stringify(name)}`);
+    throw netconfError(`malformed static network config for ${JSON.stringify(name)}`);
   }
   const routes: Route[] = [];
-  const gatewayArgs = options.words.get('gateway');
+  const gatewayArgs = options.argsByName.get('gateway');
   const gateway = parseAddress(getSingleArg('gateway'));
   if (gateway !== undefined) routes.push({ destination: defaultIpv4, gateway });
   else if (gatewayArgs !== undefined) reportIgnored(['gateway', ...gatewayArgs].join(' '));
@@ -114,7 +119,7 @@ function parseStaticSettings(name: string, options: StanzaOptions, problems: str
     if (route !== undefined) routes.push(route);
     else reportIgnored(`post-up ${command}`);
   }
-  const nameservers = (options.words.get('dns-nameservers') ?? []).flatMap((server) => {
+  const nameservers = (options.argsByName.get('dns-nameservers') ?? []).flatMap((server) => {
     const serverAddress = parseAddress(server);
     if (serverAddress === undefined) reportIgnored(`dns-nameservers ${server}`);
     return serverAddress ?? [];
@@ -137,11 +142,12 @@ function parseRouteCommand(command: string): Route | undefined {
   return { destination: `${network}/${prefixLength}`, gateway };
 }
 
-function parseHwaddress(name: string, { words: argsByName }: StanzaOptions): string | undefined {
+function parseHwaddress(name: string, { argsByName }: StanzaOptions): string | undefined {
   const [kind, text, ...extraArgs] = argsByName.get('hwaddress') ?? [];
   if (kind !== 'ether' || text === undefined || extraArgs.length > 0) return undefined;
   const mac = parseMac(text);
-  if (mac === undefined) throw failed(`malformed hwaddress option for ${JSON.stringify(name)}`);
+  if (mac === undefined)
+    throw netconfError(`malformed hwaddress option for ${JSON.stringify(name)}`);
   return mac;
 }
 
@@ -149,7 +155,7 @@ function parseHwaddress(name: string, { words: argsByName }: StanzaOptions): str
 function parseVlanId(name: string): number {
   const digits = (name.includes('.') ? /\.(\d+)$/ : /^vlan(\d+)$/).exec(name)?.[1];
   if (digits === undefined || Number(digits) > 4094) {
-    throw failed(`malformed vlan name ${JSON.stringify(name)}`);
+    throw netconfError(`malformed vlan name ${JSON.stringify(name)}`);
   }
   return Number(digits);
 }

@@ -1,84 +1,84 @@
 // Converts DigitalOcean metadata, which lists the addresses of each network card and identifies the
 // card by its MAC address.
 import { isIPv6 } from 'node:net';
-import { maskLength, noMac, parseAddress, parseMac } from './addresses.js';
-import { defaultIpv4, defaultIpv6, failed, networkFiles } from './interfaces.js';
+import { maskLength, invalidMacMessage, parseAddress, parseMac } from './addresses.js';
+import { defaultIpv4, defaultIpv6, netconfError, renderNetworkFiles } from './interfaces.js';
 import type { Interface, NetworkFiles, Route } from './interfaces.js';
 import {
-  documentOf,
-  mappingAt,
-  mappingsAt,
-  numberAt,
-  optionalAt,
-  textAt,
-  textsAt,
+  toRootObject,
+  getObject,
+  getObjects,
+  getInteger,
+  getOptionalObject,
+  getString,
+  getStrings,
 } from './json.js';
-import type { Place } from './json.js';
+import type { JsonObject } from './json.js';
 
 export function convertDigitalocean(network: unknown): NetworkFiles {
-  const metadata = documentOf(network);
-  const servers = textsAt(mappingAt(metadata, 'dns'), 'nameservers');
+  const metadata = toRootObject(network);
+  const servers = getStrings(getObject(metadata, 'dns'), 'nameservers');
   const nameservers = servers.map((server) => requireAddress(server, 'nameserver IP address'));
-  const cards = mappingAt(metadata, 'interfaces');
-  return networkFiles([
-    ...mappingsAt(cards, 'public').map((card) =>
+  const cards = getObject(metadata, 'interfaces');
+  return renderNetworkFiles([
+    ...getObjects(cards, 'public').map((card) =>
       toInterface(card, { nameservers, hasRoutes: true }),
     ),
-    ...mappingsAt(cards, 'private').map((card) =>
+    ...getObjects(cards, 'private').map((card) =>
       toInterface(card, { nameservers: [], hasRoutes: false }),
     ),
   ]);
 }
 
 function toInterface(
-  card: Place,
+  card: JsonObject,
   { nameservers, hasRoutes }: { nameservers: readonly string[]; hasRoutes: boolean },
 ): Interface {
   const addresses: string[] = [];
   const routes: Route[] = [];
-  const ipv4 = optionalAt(card, 'ipv4');
+  const ipv4 = getOptionalObject(card, 'ipv4');
   if (ipv4 !== undefined) {
     addresses.push(parseIpv4Cidr(ipv4, 'IPv4'));
     if (hasRoutes) routes.push({ destination: defaultIpv4, gateway: parseGateway(ipv4, 'IPv4') });
   }
-  const ipv6 = optionalAt(card, 'ipv6');
+  const ipv6 = getOptionalObject(card, 'ipv6');
   if (ipv6 !== undefined) {
     addresses.push(parseIpv6Cidr(ipv6));
     if (hasRoutes) routes.push({ destination: defaultIpv6, gateway: parseGateway(ipv6, 'IPv6') });
   }
-  const anchor = optionalAt(card, 'anchor_ipv4');
+  const anchor = getOptionalObject(card, 'anchor_ipv4');
   if (anchor !== undefined) {
     addresses.push(parseIpv4Cidr(anchor, 'anchor IPv4'));
     // The original writes the gateway "<nil>" for this route, which systemd-networkd ignores.
     if (hasRoutes) routes.push({ destination: defaultIpv4, gateway: undefined });
   }
-  const macText = textAt(card, 'mac');
+  const macText = getString(card, 'mac');
   const mac = parseMac(macText);
-  if (mac === undefined) throw failed(noMac(macText));
+  if (mac === undefined) throw netconfError(invalidMacMessage(macText));
   const settings = { kind: 'static', nameservers, addresses, routes } as const;
-  return { name: '', mac, settings, depth: 0, above: [] };
+  return { name: '', mac, settings, depth: 0, upperDevices: [] };
 }
 
-function parseIpv4Cidr(json: Place, label: string): string {
-  const address = requireAddress(textAt(json, 'ip_address'), `${label} address`);
-  const mask = textAt(json, 'netmask');
+function parseIpv4Cidr(json: JsonObject, label: string): string {
+  const address = requireAddress(getString(json, 'ip_address'), `${label} address`);
+  const mask = getString(json, 'netmask');
   const prefixLength = maskLength(mask, address);
   if (prefixLength === undefined) throw parseError(mask, `${label} mask`);
   return `${address}/${prefixLength}`;
 }
 
-function parseIpv6Cidr(json: Place): string {
-  const text = textAt(json, 'ip_address');
+function parseIpv6Cidr(json: JsonObject): string {
+  const text = getString(json, 'ip_address');
   const address = requireAddress(text, 'IPv6 address');
   if (!isIPv6(address)) throw parseError(text, 'IPv6 address');
-  const prefixLength = numberAt(json, 'cidr');
+  const prefixLength = getInteger(json, 'cidr');
   if (prefixLength < 0 || prefixLength > 128)
     throw parseError(String(prefixLength), 'length of an IPv6 prefix');
   return `${address}/${prefixLength}`;
 }
 
-function parseGateway(json: Place, family: string): string {
-  return requireAddress(textAt(json, 'gateway'), `${family} gateway`);
+function parseGateway(json: JsonObject, family: string): string {
+  return requireAddress(getString(json, 'gateway'), `${family} gateway`);
 }
 
 function requireAddress(text: string, label: string): string {
@@ -88,5 +88,5 @@ function requireAddress(text: string, label: string): string {
 }
 
 function parseError(text: string, label: string): Error {
-  return failed(`could not parse ${JSON.stringify(text)} as ${label}`);
+  return netconfError(`could not parse ${JSON.stringify(text)} as ${label}`);
 }

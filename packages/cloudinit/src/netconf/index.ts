@@ -2,7 +2,7 @@
 // the code in apply/ installs the result. (coreos-cloudinit 1.9.3, network/)
 import { convertDebian } from './debian.js';
 import { convertDigitalocean } from './digitalocean.js';
-import { failed } from './interfaces.js';
+import { netconfError } from './interfaces.js';
 import type { NetworkFiles } from './interfaces.js';
 import { convertPacket } from './packet.js';
 import { convertVmware } from './vmware.js';
@@ -18,7 +18,7 @@ export type Converter = (typeof converters)[number];
  * and packet, and guestinfo's keys with their values for vmware. Throws CloudinitError E_NETCONF.
  */
 export function convertNetconf(converter: Converter, network: unknown): NetworkFiles {
-  if (network === undefined) throw failed('the data source has no network configuration');
+  if (network === undefined) throw netconfError('the data source has no network configuration');
   switch (converter) {
     case 'debian':
       return convertDebian(network);

@@ -17,7 +17,7 @@ export type NetworkFiles = {
 
 export type Route = { readonly destination: string; readonly gateway: string | undefined };
 
-export type Settings =
+export type AddressSettings =
   | { readonly kind: 'none' | 'dhcp' }
   | {
       readonly kind: 'static';
@@ -31,11 +31,11 @@ export type Interface = {
   /** Empty if only the MAC address is known. */
   readonly name: string;
   readonly mac?: string | undefined;
-  readonly settings: Settings;
+  readonly settings: AddressSettings;
   /** The number of interface layers stacked on top of this one. */
   readonly depth: number;
   /** The VLANs and bonds stacked directly on this interface. */
-  readonly above: readonly { readonly kind: 'VLAN' | 'Bond'; readonly name: string }[];
+  readonly upperDevices: readonly { readonly kind: 'VLAN' | 'Bond'; readonly name: string }[];
   /** The virtual device that systemd-networkd must create. Absent for a physical network card. */
   readonly device?: Device;
 };
@@ -47,11 +47,11 @@ export type Device =
 export const defaultIpv4 = '0.0.0.0/0';
 export const defaultIpv6 = '::/0';
 
-export function failed(message: string): CloudinitError {
+export function netconfError(message: string): CloudinitError {
   return new CloudinitError('E_NETCONF', message);
 }
 
-export function networkFiles(
+export function renderNetworkFiles(
   interfaces: readonly Interface[],
   problems: readonly string[] = [],
 ): NetworkFiles {
@@ -71,7 +71,7 @@ export function networkFiles(
 
 function renderInterfaceFiles(iface: Interface): NetworkFile[] {
   const label = iface.name === '' ? (iface.mac ?? '') : iface.name;
-  if (label.includes('/')) throw failed(`invalid interface name ${JSON.stringify(label)}`);
+  if (label.includes('/')) throw netconfError(`invalid interface name ${JSON.stringify(label)}`);
   const name = `${iface.depth.toString(16).padStart(2, '0')}-${label}`;
   const files = [{ name: `${name}.network`, content: renderSections(networkSections(iface)) }];
   if (iface.device === undefined) return files;
@@ -83,7 +83,7 @@ function renderInterfaceFiles(iface: Interface): NetworkFile[] {
 
 type Section = readonly [name: string, lines: readonly string[]];
 
-function networkSections({ name, mac, above: upperDevices, settings }: Interface): Section[] {
+function networkSections({ name, mac, upperDevices, settings }: Interface): Section[] {
   const match = [
     ...(name === '' ? [] : [`Name=${name}`]),
     ...(mac === undefined ? [] : [`MACAddress=${mac}`]),
@@ -130,7 +130,7 @@ function renderSections(sections: readonly Section[]): string {
     .find((line) => /[\0-\x1f\x7f]/.test(line));
   // A newline in a value would inject another setting.
   if (invalidLine !== undefined)
-    throw failed(`invalid characters in ${JSON.stringify(invalidLine)}`);
+    throw netconfError(`invalid characters in ${JSON.stringify(invalidLine)}`);
   return sections
     .map(([name, lines]) => [`[${name}]`, ...lines].map((line) => `${line}\n`).join(''))
     .join('\n');

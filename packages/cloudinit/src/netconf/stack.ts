@@ -1,13 +1,13 @@
 // Resolves stacked interfaces, such as a VLAN on a bond on two network cards.
-import { failed } from './interfaces.js';
-import type { Device, Interface, Settings } from './interfaces.js';
+import { netconfError } from './interfaces.js';
+import type { Device, Interface, AddressSettings } from './interfaces.js';
 
 export type Layer = {
   readonly name: string;
-  readonly settings: Settings;
+  readonly settings: AddressSettings;
   readonly device?: Device;
   /** The names of the interfaces that this one is stacked on. */
-  readonly below: readonly string[];
+  readonly lowerDevices: readonly string[];
 };
 
 const levelsMax = 50;
@@ -17,15 +17,16 @@ export function stackInterfaces(declaredLayers: readonly Layer[]): Interface[] {
   const layers = new Map<string, Layer>();
   for (const layer of declaredLayers) {
     layers.set(layer.name, layer);
-    for (const name of layer.below) {
+    for (const name of layer.lowerDevices) {
       // Add a network card that has no stanza of its own.
-      if (!layers.has(name)) layers.set(name, { name, settings: { kind: 'none' }, below: [] });
+      if (!layers.has(name))
+        layers.set(name, { name, settings: { kind: 'none' }, lowerDevices: [] });
     }
   }
   const sorted = [...layers.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
   const uppersByName = new Map(sorted.map(({ name }) => [name, [] as Layer[]]));
   for (const layer of sorted) {
-    for (const name of layer.below) {
+    for (const name of layer.lowerDevices) {
       // As in the original, nothing can be stacked on a VLAN.
       if (layers.get(name)?.device?.kind !== 'vlan') uppersByName.get(name)?.push(layer);
     }
@@ -36,7 +37,7 @@ export function stackInterfaces(declaredLayers: readonly Layer[]): Interface[] {
     if (cachedDepth !== undefined) return cachedDepth;
     // The limit also stops the recursion if there is a cycle.
     if (level > levelsMax) {
-      throw failed(
+      throw netconfError(
         `interfaces are stacked too deeply or in a cycle, including ${JSON.stringify(name)}`,
       );
     }
@@ -51,7 +52,7 @@ export function stackInterfaces(declaredLayers: readonly Layer[]): Interface[] {
     name,
     settings,
     depth: computeDepth(name, 0),
-    above: (uppersByName.get(name) ?? []).map((upper) => ({
+    upperDevices: (uppersByName.get(name) ?? []).map((upper) => ({
       kind: upper.device?.kind === 'vlan' ? 'VLAN' : 'Bond',
       name: upper.name,
     })),

@@ -1,24 +1,24 @@
 // Converts VMware guestinfo keys. Interfaces, addresses and routes are numbered from 0, and each
 // list ends at the first gap.
-import { noMac, parseAddress, parseCidr, parseMac } from './addresses.js';
-import { failed, networkFiles } from './interfaces.js';
-import type { Interface, NetworkFiles, Route, Settings } from './interfaces.js';
-import { documentOf, textAt } from './json.js';
+import { invalidMacMessage, parseAddress, parseCidr, parseMac } from './addresses.js';
+import { netconfError, renderNetworkFiles } from './interfaces.js';
+import type { Interface, NetworkFiles, Route, AddressSettings } from './interfaces.js';
+import { toRootObject, getString } from './json.js';
 
 /** Returns the value of a guestinfo key, or undefined if it is not set. */
 type KeyLookup = (key: string) => string | undefined;
 
 export function convertVmware(network: unknown): NetworkFiles {
-  const keys = documentOf(network);
+  const keys = toRootObject(network);
   const lookUp: KeyLookup = (key) =>
-    Object.hasOwn(keys.value, key) ? textAt(keys, key) : undefined;
+    Object.hasOwn(keys.value, key) ? getString(keys, key) : undefined;
   const nameservers = collectUntilGap((i) => lookUp(`dns.server.${i}`)).map((server) => {
     const address = parseAddress(server);
     if (address === undefined) throw invalidValueError('nameserver', server);
     return address;
   });
   const domains = collectUntilGap((i) => lookUp(`dns.domain.${i}`));
-  return networkFiles(
+  return renderNetworkFiles(
     collectUntilGap((i) =>
       readInterface((key) => lookUp(`interface.${i}.${key}`), { nameservers, domains }),
     ),
@@ -40,26 +40,26 @@ function readInterface(
   const macText = lookUp('mac');
   const mac = macText === undefined ? undefined : parseMac(macText);
   if (macText !== undefined && mac === undefined) {
-    throw failed(`error while parsing MAC address: ${noMac(macText)}`);
+    throw netconfError(`error while parsing MAC address: ${invalidMacMessage(macText)}`);
   }
   const isStatic = addresses.length > 0 || routes.length > 0;
   if (!isStatic && dhcp === 'no') return undefined;
-  const settings: Settings = isStatic
+  const settings: AddressSettings = isStatic
     ? { kind: 'static', ...dns, addresses, routes }
     : { kind: 'dhcp' };
-  return { name: lookUp('name') ?? '', mac, settings, depth: 0, above: [] };
+  return { name: lookUp('name') ?? '', mac, settings, depth: 0, upperDevices: [] };
 }
 
 function readRoute(lookUp: KeyLookup): Route | undefined {
   const gatewayText = lookUp('gateway');
   const destinationText = lookUp('destination');
   if (gatewayText === undefined && destinationText === undefined) return undefined;
-  if (destinationText === undefined) throw failed('missing destination key');
-  if (gatewayText === undefined) throw failed('missing gateway key');
+  if (destinationText === undefined) throw netconfError('missing destination key');
+  if (gatewayText === undefined) throw netconfError('missing gateway key');
   const gateway = parseAddress(gatewayText);
   if (gateway === undefined) throw invalidValueError('gateway', gatewayText);
   const destination = parseCidr(destinationText);
-  if (destination === undefined) throw failed(`invalid CIDR address: ${destinationText}`);
+  if (destination === undefined) throw netconfError(`invalid CIDR address: ${destinationText}`);
   return { destination: destination.network, gateway };
 }
 
@@ -70,5 +70,5 @@ function collectUntilGap<T>(getItem: (index: number) => T | undefined): T[] {
 }
 
 function invalidValueError(label: string, text: string): Error {
-  return failed(`invalid ${label}: ${JSON.stringify(text)}`);
+  return netconfError(`invalid ${label}: ${JSON.stringify(text)}`);
 }

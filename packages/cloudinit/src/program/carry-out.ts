@@ -9,7 +9,7 @@ import { runScript } from '../apply/script.js';
 import type { CloudConfig, KeySource } from '../config/cloud-config.js';
 import type { NetworkFiles } from '../netconf/index.js';
 import type { Addresses } from '../read/substitute.js';
-import type { Surroundings } from '../sources/source.js';
+import type { Dependencies } from '../sources/source.js';
 import type { Arguments } from './flags.js';
 
 export type ApplyJob = {
@@ -21,10 +21,10 @@ export type ApplyJob = {
 };
 
 /** Resolves to true if nothing failed. */
-export async function carryOut(
+export async function applyUserData(
   { config, addresses, network, script }: ApplyJob,
   { root, sshKeyName, workspace }: Arguments,
-  dependencies: Surroundings,
+  dependencies: Dependencies,
 ): Promise<boolean> {
   const { log } = dependencies;
   let succeeded = true;

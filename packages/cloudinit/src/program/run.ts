@@ -12,24 +12,24 @@ import {
 } from '@corral/kit';
 import { runProgram } from '@corral/units';
 import { allFindings } from '../check/check.js';
-import { renderPretty, shownFindings } from '../check/findings.js';
+import { renderPretty, groupFindings } from '../check/findings.js';
 import { referenceEntries, renderEntry } from '../check/reference.js';
 import { parseUserData } from '../check/parse.js';
 import { emptyConfig } from '../config/config.js';
-import { coreosFolder } from '../apply/coreos-folder.js';
+import { coreosDir } from '../apply/coreos-folder.js';
 import { CloudinitError } from '../read/errors.js';
 import type { UserData } from '../check/parse.js';
 import { convertNetconf } from '../netconf/index.js';
 import { substitute, unresolvedNames } from '../read/substitute.js';
 import type { Addresses } from '../read/substitute.js';
-import { textLines } from '../read/text-lines.js';
+import { splitLinesCached } from '../read/text-lines.js';
 import { readUserData, userDataBytesMax } from '../read/user-data.js';
-import type { SavedText } from '../read/user-data.js';
-import { addressesFrom, mergeMetadata } from '../sources/merge.js';
-import { noMetadata } from '../sources/source.js';
+import type { DecodedUserData } from '../read/user-data.js';
+import { resolveAddresses, mergeMetadata } from '../sources/merge.js';
+import { emptyMetadata } from '../sources/source.js';
 import type { SourceChoice } from '../sources/open.js';
-import type { Machine, Source, Surroundings } from '../sources/source.js';
-import { carryOut } from './carry-out.js';
+import type { Machine, DataSource, Dependencies } from '../sources/source.js';
+import { applyUserData } from './carry-out.js';
 import { readCommandLine } from './flags.js';
 import type { Arguments } from './flags.js';
 
@@ -70,32 +70,32 @@ export async function runCloudinit(
 
 type LoadedUserData = {
   /** The name of the user-data in messages. */
-  readonly place: string;
+  readonly displayName: string;
   /** Undefined if the user-data could not be read. The error has already been logged. */
-  readonly saved: SavedText | undefined;
+  readonly content: DecodedUserData | undefined;
   /** Undefined if the only source is a file, which is read directly. */
-  readonly source: Source | undefined;
+  readonly source: DataSource | undefined;
 };
 
 async function run(options: Arguments, io: Io, machine: Machine): Promise<number> {
   const log = createLog(io);
   const { environment } = io;
   const { fetchAttempts } = options;
-  const dependencies: Surroundings = { ...machine, environment, log, fetchAttempts };
+  const dependencies: Dependencies = { ...machine, environment, log, fetchAttempts };
   const loaded = await loadUserData(options.sources, dependencies);
   if (loaded === undefined) return 1;
-  const { saved: content, source } = loaded;
+  const { content, source } = loaded;
   const isRead = content !== undefined;
   const parsed = reportFindings(loaded, options, io);
   if (options.validate) return isRead && parsed.findings.length === 0 ? 0 : 1;
   if (!isRead && source?.metadata === undefined) return options.ignoreFailure ? 0 : 1;
   const fetched = await runOrLog('fetching meta-data from datasource', log, async () => {
     if (source !== undefined) log(`Fetching meta-data from datasource of type "${source.type}"`);
-    return (await source?.metadata?.()) ?? noMetadata;
+    return (await source?.metadata?.()) ?? emptyMetadata;
   });
   if (fetched === undefined) return 1;
   const metadata = fetched.value;
-  const addresses = addressesFrom(metadata, environment);
+  const addresses = resolveAddresses(metadata, environment);
   const text = content?.text ?? '';
   const substitutedText = substituteAddresses(text, addresses, log);
   const data = substitutedText === text ? parsed : parseUserData(substitutedText);
@@ -116,34 +116,32 @@ async function run(options: Arguments, io: Io, machine: Machine): Promise<number
   if (network === undefined) return 1;
   // The original only exists on CoreOS. This program may run on a laptop, which a forgotten -root
   // must not reconfigure.
-  if (options.root === '' && !existsSync(join(machine.root, coreosFolder))) {
-    log(
-      `this machine is not a CoreOS node (no ${coreosFolder}): specify a directory with -root=DIR`,
-    );
+  if (options.root === '' && !existsSync(join(machine.root, coreosDir))) {
+    log(`this machine is not a CoreOS node (no ${coreosDir}): specify a directory with -root=DIR`);
     return 1;
   }
   const script = data.kind === 'script' ? substitutedText : undefined;
   const job = { config, addresses, network: network.value, script };
-  const succeeded = await carryOut(job, options, dependencies);
+  const succeeded = await applyUserData(job, options, dependencies);
   const isParsed = isRead && data.kind !== 'error';
   return succeeded && (isParsed || options.ignoreFailure) ? 0 : 1;
 }
 
 /** Parses the user-data, prints its findings, and returns the parsed result. */
 function reportFindings(
-  { saved: content, place: displayName }: LoadedUserData,
+  { content, displayName }: LoadedUserData,
   options: Arguments,
   io: Io,
 ): UserData {
   const text = content?.text ?? '';
-  if (text.length <= tunedLengthMax && textLines(text).length >= tunedLinesMin) {
+  if (text.length <= tunedLengthMax && splitLinesCached(text).length >= tunedLinesMin) {
     io.tuneForShortRun();
   }
   const isPretty = (options.report ?? (io.isTerminal ? 'pretty' : 'reference')) === 'pretty';
   const notes = content?.notes ?? [];
   const parsed = parseUserData(text, { rules: options.rules, notes, withHints: isPretty });
   const lines = isPretty
-    ? shownFindings(allFindings(parsed)).map(({ finding, others: otherLineNumbers }) =>
+    ? groupFindings(allFindings(parsed)).map(({ finding, others: otherLineNumbers }) =>
         renderPretty(finding, text, displayName, otherLineNumbers),
       )
     : referenceEntries(parsed).map((entry) => escapeControls(renderEntry(entry)));
@@ -190,19 +188,19 @@ function printParseError(
 /** Returns undefined, after logging the reason, if no source is usable. */
 async function loadUserData(
   sources: readonly SourceChoice[],
-  dependencies: Surroundings,
+  dependencies: Dependencies,
 ): Promise<LoadedUserData | undefined> {
   const [firstSource] = sources;
   if (sources.length > 1 || firstSource?.flag !== 'from-file') {
     const { fetchUserData } = await import('../sources/fetch.js');
     const fetched = await fetchUserData(sources, dependencies);
-    return fetched === undefined ? undefined : { ...fetched, place: fetched.source.place };
+    return fetched === undefined ? undefined : { ...fetched, displayName: fetched.source.location };
   }
   // If the only source is a file, do not wait for it to appear: a missing file is an immediate error.
   const displayName = firstSource.value;
   try {
     const bytes = readLimitedSync(displayName, userDataBytesMax);
-    return { place: displayName, saved: readUserData(bytes), source: undefined };
+    return { displayName, content: readUserData(bytes), source: undefined };
   } catch (error) {
     const isKnownError = [CloudinitError, TextEncodingError, TooLargeError].some(
       (errorClass) => error instanceof errorClass,
@@ -210,7 +208,7 @@ async function loadUserData(
     dependencies.log(
       `${isKnownError ? `${displayName}: ` : 'Failed fetching user-data: '}${errorMessage(error)}`,
     );
-    return { place: displayName, saved: undefined, source: undefined };
+    return { displayName, content: undefined, source: undefined };
   }
 }
 

@@ -5,43 +5,48 @@ type CharacterClass = {
   readonly pattern: RegExp;
   readonly name: string;
   /** How to fix the character if it appears in place of YAML syntax. */
-  readonly cure: string;
+  readonly fix: string;
   /** True if the character may legitimately appear inside a value. */
-  readonly isText?: boolean;
+  readonly isValidInValue?: boolean;
 };
 
 /** YAML 1.1 treats these characters as line breaks, but editors do not display them as such. */
 const unicodeLineBreakPattern = /[\u0085\u2028\u2029]/;
 
 const characterClasses: readonly CharacterClass[] = [
-  { pattern: /\t/, name: 'a tab', cure: 'indent with spaces', isText: true },
-  { pattern: /[\u00a0\u202f]/, name: 'a no-break space', cure: 'use a regular space' },
+  { pattern: /\t/, name: 'a tab', fix: 'indent with spaces', isValidInValue: true },
+  { pattern: /[\u00a0\u202f]/, name: 'a no-break space', fix: 'use a regular space' },
   {
     pattern: /[\u1680\u2000-\u200a\u205f\u3000]/,
     name: 'a special space',
-    cure: 'use a regular space',
+    fix: 'use a regular space',
   },
   {
     pattern: unicodeLineBreakPattern,
     name: 'a special line break',
-    cure: 'use a regular line break',
+    fix: 'use a regular line break',
   },
-  { pattern: /[\u00ad\u180e\ufeff]|\p{Cf}/u, name: 'an invisible character', cure: 'delete it' },
+  { pattern: /[\u00ad\u180e\ufeff]|\p{Cf}/u, name: 'an invisible character', fix: 'delete it' },
   {
     pattern: /[\u2018-\u201f\u00ab\u00bb\u2039\u203a]/,
     name: 'a curly quote',
-    cure: 'use a straight quote',
+    fix: 'use a straight quote',
   },
-  { pattern: /[\u2010-\u2015\u2212]/, name: 'a dash', cure: 'use a hyphen', isText: true },
-  { pattern: /[\uff1a\ufe55]/, name: 'a wide colon', cure: 'use a regular colon', isText: true },
-  { pattern: /\p{Cc}/u, name: 'a control character', cure: 'delete it' },
+  { pattern: /[\u2010-\u2015\u2212]/, name: 'a dash', fix: 'use a hyphen', isValidInValue: true },
+  {
+    pattern: /[\uff1a\ufe55]/,
+    name: 'a wide colon',
+    fix: 'use a regular colon',
+    isValidInValue: true,
+  },
+  { pattern: /\p{Cc}/u, name: 'a control character', fix: 'delete it' },
 ];
 
 const combinePatterns = (classes: readonly CharacterClass[]): RegExp =>
   new RegExp(classes.map(({ pattern }) => pattern.source).join('|'), 'u');
 const anyLookalikePattern = combinePatterns(characterClasses);
 const invalidInValuePattern = combinePatterns(
-  characterClasses.filter(({ isText: isValidInValue }) => isValidInValue !== true),
+  characterClasses.filter(({ isValidInValue }) => isValidInValue !== true),
 );
 
 /**
@@ -57,7 +62,7 @@ export type LookalikeMatch = {
 };
 
 /** Finds the first character in a line that looks like YAML syntax but is not. */
-export function strangeMark(line: string): LookalikeMatch | undefined {
+export function findSyntaxLookalike(line: string): LookalikeMatch | undefined {
   const syntaxPrefix = syntaxPrefixPattern.exec(line)?.[0] ?? '';
   // YAML accepts a tab as whitespace, except in indentation.
   const indentLength = /^[\s-]*/.exec(syntaxPrefix)?.[0].length ?? 0;
@@ -73,7 +78,7 @@ export function strangeMark(line: string): LookalikeMatch | undefined {
 export function findLookalike(text: string): string | undefined {
   // Fast path: almost all text is printable ASCII.
   if (/^[ -~]*$/.test(text)) return undefined;
-  const syntaxLookalike = strangeMark(text)?.character;
+  const syntaxLookalike = findSyntaxLookalike(text)?.character;
   return (
     invalidInValuePattern.exec(text.replace(/[\t\n]/g, ' '))?.[0] ??
     (syntaxLookalike === '\t' ? undefined : syntaxLookalike)
@@ -81,7 +86,7 @@ export function findLookalike(text: string): string | undefined {
 }
 
 /** Returns the character's name and code point, such as "a no-break space (U+00A0)". */
-export function nameCharacter(character: string): string {
+export function describeCharacter(character: string): string {
   const name = findCharacterClass(character)?.name ?? 'a character';
   const code = (character.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, '0');
   return character === '\t' ? name : `${name} (U+${code})`;
@@ -89,8 +94,8 @@ export function nameCharacter(character: string): string {
 
 /** Returns a hint that names a lookalike found in place of YAML syntax, and says how to fix it. */
 export function explainCharacter(character: string): string {
-  const fix = findCharacterClass(character)?.cure ?? 'delete it';
-  return `found ${nameCharacter(character)}: ${fix}`;
+  const fix = findCharacterClass(character)?.fix ?? 'delete it';
+  return `found ${describeCharacter(character)}: ${fix}`;
 }
 
 function findCharacterClass(character: string): CharacterClass | undefined {

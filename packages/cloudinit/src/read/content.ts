@@ -1,16 +1,16 @@
 // Decodes the content encodings of write_files: base64, gzip, or both.
 import { gunzipSync, constants } from 'node:zlib';
 import { errorMessage, systemErrorCode } from '@corral/kit';
-import { inMebibytes, limits } from './limits.js';
+import { formatMebibytes, limits } from './limits.js';
 
 export type ContentResult =
   | { readonly ok: true; readonly bytes: Buffer }
   | { readonly ok: false; readonly reason: string };
 
-const filesTooLargeMessage = `the files unpack to more than ${inMebibytes(limits.unpackedBytes)}`;
+const filesTooLargeMessage = `the files unpack to more than ${formatMebibytes(limits.unpackedBytes)}`;
 
 /** Returns a decoder for the files of one config, which share a limit on their total decompressed size. */
-export function contentDecoder(): (bytes: Buffer, encoding: string) => ContentResult {
+export function createContentDecoder(): (bytes: Buffer, encoding: string) => ContentResult {
   let remainingBytes: number = limits.unpackedBytes;
   return (bytes, encoding) => {
     const result = decodeContent(bytes, encoding, remainingBytes);
@@ -34,15 +34,13 @@ export function decodeContent(
       return decodeBase64(bytes.toString('latin1'));
     case 'gz':
     case 'gzip':
-      return gunzip(bytes, { bytesMax, complaint: tooLargeMessage });
+      return gunzip(bytes, { bytesMax, tooLargeMessage });
     case 'gz+b64':
     case 'gz+base64':
     case 'gzip+b64':
     case 'gzip+base64': {
       const compressed = decodeBase64(bytes.toString('latin1'));
-      return compressed.ok
-        ? gunzip(compressed.bytes, { bytesMax, complaint: tooLargeMessage })
-        : compressed;
+      return compressed.ok ? gunzip(compressed.bytes, { bytesMax, tooLargeMessage }) : compressed;
     }
     default:
       return { ok: false, reason: `Unsupported encoding ${JSON.stringify(encoding)}` };
@@ -62,10 +60,7 @@ function decodeBase64(text: string): ContentResult {
 /** If the stream is truncated after its header, returns the data that could be decompressed. */
 export function gunzip(
   bytes: Buffer,
-  {
-    bytesMax,
-    complaint: tooLargeMessage,
-  }: { readonly bytesMax: number; readonly complaint: string },
+  { bytesMax, tooLargeMessage }: { readonly bytesMax: number; readonly tooLargeMessage: string },
 ): ContentResult {
   const headerProblem = bytes.length < 10 ? 'unexpected EOF' : checkGzipMagic(bytes);
   if (headerProblem !== undefined) {

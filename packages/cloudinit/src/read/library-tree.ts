@@ -13,18 +13,18 @@ import {
 } from 'yaml';
 import type { Node as YamlNode, Scalar, Document } from 'yaml';
 import { limits } from './limits.js';
-import { YamlProblem, goSyntax, libraryProblem } from './yaml-problems.js';
-import { templateWords } from './syntax-hints.js';
-import { plainScalar, scalarNode } from './scalars.js';
-import { keyName } from './tree-node.js';
+import { YamlProblem, formatGoValue, findLibraryProblem } from './yaml-problems.js';
+import { unfilledTemplateHint } from './syntax-hints.js';
+import { resolvePlainScalar, createScalarNode } from './scalars.js';
+import { toKeyName } from './tree-node.js';
 import type { Position, MapEntry, ScalarNode, NullNode, TreeNode } from './tree-node.js';
 
 /** Throws a YamlProblem if the text is not valid YAML or exceeds a limit. */
 export function readLibraryTree(text: string): TreeNode {
   const lines = new LineCounter();
   const document = parseDocument(text, lines);
-  if (document === undefined) return { kind: 'null', at: { line: 1, column: 1 } };
-  const problem = libraryProblem(document, text, lines);
+  if (document === undefined) return { kind: 'null', position: { line: 1, column: 1 } };
+  const problem = findLibraryProblem(document, text, lines);
   if (problem !== undefined) throw problem;
   return new TreeReader(text, lines).read(document.contents, 0);
 }
@@ -65,18 +65,14 @@ class TreeReader {
     if (isMap(node) || isSeq(node)) {
       this.#ancestors.add(node);
       const tree: TreeNode = isMap(node)
-        ? { kind: 'map', entries: this.#readEntries(node.items, depth), at: position }
-        : {
-            kind: 'list',
-            items: node.items.map((item) => this.read(item, depth + 1)),
-            at: position,
-          };
+        ? { kind: 'map', entries: this.#readEntries(node.items, depth), position }
+        : { kind: 'list', items: node.items.map((item) => this.read(item, depth + 1)), position };
       this.#ancestors.delete(node);
       return tree;
     }
     return isScalar(node)
       ? readScalar(node, this.#scalarText(node), position)
-      : { kind: 'null', at: position };
+      : { kind: 'null', position };
   }
 
   /**
@@ -121,7 +117,7 @@ class TreeReader {
       if (key.kind === 'map' || key.kind === 'list') {
         throw this.#invalidKeyProblem(key, keyPosition);
       }
-      explicitEntries.push({ ...keyName(key), keyAt: keyPosition, value });
+      explicitEntries.push({ ...toKeyName(key), keyPosition, value });
     }
     const seenKeys = new Set(explicitEntries.map(({ key }) => key));
     const inheritedEntries = merged.filter(({ key }) => !seenKeys.has(key) && seenKeys.add(key));
@@ -130,11 +126,13 @@ class TreeReader {
 
   /** YAML parses `{{ token }}` as a map whose key is a map, but the author meant it as a template placeholder. */
   #invalidKeyProblem(key: TreeNode, position: Position): YamlProblem {
-    const message = `invalid map key: ${goSyntax(key)}`;
+    const message = `invalid map key: ${formatGoValue(key)}`;
     const line = this.#text.split('\n')[position.line - 1] ?? '';
     const template = /^\{\{.*?\}\}/.exec(line.slice(Math.max(0, position.column - 2)))?.[0];
     if (template === undefined) return new YamlProblem(message, position);
-    return new YamlProblem(`${template} ${templateWords}`, position, { referenceMessage: message });
+    return new YamlProblem(`${template} ${unfilledTemplateHint}`, position, {
+      referenceMessage: message,
+    });
   }
 
   #positionOf(node: unknown): Position {
@@ -157,13 +155,14 @@ function readScalar(node: Scalar, text: string, position: Position): ScalarNode 
   const tag = /^tag:yaml\.org,2002:(.+)$/.exec(node.tag ?? '')?.[1];
   if (tag === 'binary') return readBinary(text, position);
   const isPlain = node.type === 'PLAIN' && (tag === undefined || tag !== 'str');
-  const resolved = isPlain || (tag !== undefined && tag !== 'str') ? plainScalar(text) : undefined;
+  const resolved =
+    isPlain || (tag !== undefined && tag !== 'str') ? resolvePlainScalar(text) : undefined;
   if (tag !== undefined && tag !== 'str' && resolved !== undefined) {
     const matchesTag = resolved.type === tag || (tag === 'float' && resolved.type === 'int');
     if (!matchesTag)
       throw new YamlProblem(`cannot decode !!str \`${text}\` as a !!${tag}`, position);
   }
-  return scalarNode(resolved ?? { type: 'string', value: text }, text, position);
+  return createScalarNode(resolved ?? { type: 'string', value: text }, text, position);
 }
 
 function readBinary(text: string, position: Position): ScalarNode {
@@ -173,7 +172,7 @@ function readBinary(text: string, position: Position): ScalarNode {
   }
   const bytes = Buffer.from(base64, 'base64');
   const decoded = bytes.toString('utf8');
-  return { kind: 'scalar', text: decoded, type: 'string', value: decoded, bytes, at: position };
+  return { kind: 'scalar', text: decoded, type: 'string', value: decoded, bytes, position };
 }
 
 /**

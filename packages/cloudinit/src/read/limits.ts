@@ -19,6 +19,6 @@ export const limits = {
 } as const;
 
 /** Formats a size for messages, such as "1 MiB". */
-export function inMebibytes(bytes: number): string {
+export function formatMebibytes(bytes: number): string {
   return `${bytes / mebibyte} MiB`;
 }

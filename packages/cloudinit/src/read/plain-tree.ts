@@ -6,13 +6,13 @@
 // It needs 150 to 270 ms of CPU time, and this parser 110 to 120 ms. A boot with a small file would
 // also take 15 ms longer. `node bench/cloudinit.js` measures this.
 import { limits } from './limits.js';
-import { plainScalar, scalarNode } from './scalars.js';
-import { textLines } from './text-lines.js';
-import { keyName } from './tree-node.js';
+import { resolvePlainScalar, createScalarNode } from './scalars.js';
+import { splitLinesCached } from './text-lines.js';
+import { toKeyName } from './tree-node.js';
 import type { KeyName, MapEntry, MapNode, ListNode, Position, TreeNode } from './tree-node.js';
 
 /** Returns undefined if the text uses YAML outside the supported subset. */
-export function readPlainTree(text: string): TreeNode | undefined {
+export function readFastTree(text: string): TreeNode | undefined {
   // A byte order mark, CR line endings and a final line of only whitespace have special rules, so
   // leave them to the library.
   if (/^\ufeff|\r|\n[^\S\n]+$/.test(text)) return undefined;
@@ -50,7 +50,7 @@ class FastReader {
   readonly #keyCache = new Map<string, KeyName>();
 
   constructor(text: string) {
-    this.#lines = textLines(text);
+    this.#lines = splitLinesCached(text);
     this.#lineCount = this.#lines.length - (text.endsWith('\n') ? 1 : 0);
   }
 
@@ -92,10 +92,10 @@ class FastReader {
       const keyPosition = entries.length === 0 ? position : this.#positionAt(column);
       this.#countNode();
       const value = this.#readValue(skipSpaces(this.#lineText, colon + 1), column, true);
-      entries.push({ key: name.key, written: name.written, keyAt: keyPosition, value });
+      entries.push({ key: name.key, rawKey: name.rawKey, keyPosition, value });
     } while (this.#column === column);
     if (this.#column > column) throw new UnsupportedSyntax();
-    return { kind: 'map', entries, at: position };
+    return { kind: 'map', entries, position };
   }
 
   #readList(column: number): ListNode {
@@ -107,7 +107,7 @@ class FastReader {
       items.push(this.#readValue(skipSpaces(this.#lineText, column + 1), column, false));
     } while (this.#column === column);
     if (this.#column > column) throw new UnsupportedSyntax();
-    return { kind: 'list', items, at: position };
+    return { kind: 'list', items, position };
   }
 
   /** Reads the value after a key or hyphen at `parentColumn`, and advances to the line after the value. */
@@ -125,7 +125,7 @@ class FastReader {
         isMapValue && this.#column === parentColumn && this.#isListItem(parentColumn);
       if (isIndented || isUnindentedList) return this.#readCollection(this.#column);
       this.#countNode();
-      return { kind: 'null', at: position };
+      return { kind: 'null', position };
     }
     const isKey = (): boolean =>
       this.#parseKey(this.#lineText.indexOf(':', column), column) !== undefined;
@@ -141,21 +141,21 @@ class FastReader {
     const header = firstChar === '|' ? this.#match(blockHeaderPattern, column) : undefined;
     if (header !== undefined) {
       const value = this.#readBlockScalar(parentColumn, header[1] ?? '');
-      return scalarNode({ type: 'string', value }, value, position);
+      return createScalarNode({ type: 'string', value }, value, position);
     }
     const quotedMatch =
       firstChar === "'" || firstChar === '"' ? this.#match(quotedScalarPattern, column) : undefined;
     this.#nextLine();
     if (quotedMatch !== undefined) {
       const value = quotedMatch[2] ?? (quotedMatch[1] ?? '').replaceAll("''", "'");
-      return scalarNode({ type: 'string', value }, value, position);
+      return createScalarNode({ type: 'string', value }, value, position);
     }
     const commentStart = line.indexOf(' #', column);
     let end = commentStart < 0 ? line.length : commentStart;
     while (line[end - 1] === ' ') end -= 1;
     const text = line.slice(column, end);
     if (specialScalarPattern.test(text)) throw new UnsupportedSyntax();
-    return scalarNode(plainScalar(text), text, position);
+    return createScalarNode(resolvePlainScalar(text), text, position);
   }
 
   /** Reads a literal block scalar: all lines after the "|" that are indented at least as far as its first line. */
@@ -195,7 +195,9 @@ class FastReader {
     if (cached !== undefined) return cached;
     const name = keyPattern.exec(keyText)?.[1];
     if (name === undefined) return undefined;
-    const parsedKey = keyName(scalarNode(plainScalar(name), name, this.#positionAt(column)));
+    const parsedKey = toKeyName(
+      createScalarNode(resolvePlainScalar(name), name, this.#positionAt(column)),
+    );
     this.#keyCache.set(keyText, parsedKey);
     return parsedKey;
   }

@@ -27,7 +27,7 @@ const keywords: ReadonlyMap<string, ScalarValue> = new Map([
 const floatPattern = /^[-+]?(\d+(\.\d*)?|\.\d+)([eE][-+]?\d+)?$/;
 
 /** Resolves an unquoted, untagged scalar. */
-export function plainScalar(text: string): ScalarValue {
+export function resolvePlainScalar(text: string): ScalarValue {
   const keywordValue = keywords.get(text);
   if (keywordValue !== undefined) return keywordValue;
   if (!/^[-+.0-9]/.test(text)) return { type: 'string', value: text };
@@ -46,11 +46,11 @@ function parseNumber(text: string): ScalarValue | undefined {
 }
 
 /** `text` is the scalar's source text, without quotes. */
-export function scalarNode(
+export function createScalarNode(
   resolved: ScalarValue,
   text: string,
   position: Position,
 ): ScalarNode | NullNode {
-  if (resolved.type === 'null') return { kind: 'null', at: position };
-  return { kind: 'scalar', text, type: resolved.type, value: resolved.value, at: position };
+  if (resolved.type === 'null') return { kind: 'null', position };
+  return { kind: 'scalar', text, type: resolved.type, value: resolved.value, position };
 }

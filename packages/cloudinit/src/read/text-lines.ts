@@ -6,7 +6,7 @@ let cache: { readonly text: string; readonly lines: readonly string[] } = { text
  * Returns the lines without their line endings. The last result is cached, because a report needs
  * the lines again for each finding.
  */
-export function textLines(text: string): readonly string[] {
+export function splitLinesCached(text: string): readonly string[] {
   if (cache.text !== text) cache = { text, lines: splitLines(text) };
   return cache.lines;
 }

@@ -9,7 +9,7 @@ export type MapNode = {
    * itself defines their key.
    */
   readonly entries: readonly MapEntry[];
-  readonly at: Position;
+  readonly position: Position;
 };
 
 export type MapEntry = {
@@ -19,15 +19,15 @@ export type MapEntry = {
    * The key as written. Undefined if it is not a string, because the original's line search cannot
    * find such a key.
    */
-  readonly written: string | undefined;
-  readonly keyAt: Position;
+  readonly rawKey: string | undefined;
+  readonly keyPosition: Position;
   readonly value: TreeNode;
 };
 
 export type ListNode = {
   readonly kind: 'list';
   readonly items: readonly TreeNode[];
-  readonly at: Position;
+  readonly position: Position;
 };
 
 export type ScalarNode = {
@@ -38,22 +38,22 @@ export type ScalarNode = {
   readonly value: string | boolean | number | bigint;
   /** The decoded bytes of a `!!binary` scalar. */
   readonly bytes?: Buffer;
-  readonly at: Position;
+  readonly position: Position;
 };
 
-export type NullNode = { readonly kind: 'null'; readonly at: Position };
+export type NullNode = { readonly kind: 'null'; readonly position: Position };
 
 export type TreeNode = MapNode | ListNode | ScalarNode | NullNode;
 
-export type KeyName = Pick<MapEntry, 'key' | 'written'>;
+export type KeyName = Pick<MapEntry, 'key' | 'rawKey'>;
 
 /**
  * Returns the normalized and the raw key. A key that is not a string is formatted the way Go's
  * Printf formats it with %s.
  */
-export function keyName(key: ScalarNode | NullNode): KeyName {
-  if (key.kind === 'null') return { key: '%!s(<nil>)', written: undefined };
-  if (key.type === 'string') return { key: key.text.replaceAll('-', '_'), written: key.text };
+export function toKeyName(key: ScalarNode | NullNode): KeyName {
+  if (key.kind === 'null') return { key: '%!s(<nil>)', rawKey: undefined };
+  if (key.type === 'string') return { key: key.text.replaceAll('-', '_'), rawKey: key.text };
   const type = key.type === 'float' ? 'float64' : key.type;
-  return { key: `%!s(${type}=${String(key.value)})`, written: undefined };
+  return { key: `%!s(${type}=${String(key.value)})`, rawKey: undefined };
 }

@@ -2,10 +2,10 @@
 // scalars keep both their source text and their decoded value. Size, depth and aliases are limited,
 // so that no input can exhaust resources.
 import { readLibraryTree } from './library-tree.js';
-import { inMebibytes, limits } from './limits.js';
-import { readPlainTree } from './plain-tree.js';
+import { formatMebibytes, limits } from './limits.js';
+import { readFastTree } from './plain-tree.js';
 import type { MapEntry, TreeNode } from './tree-node.js';
-import { YamlProblem, controlCharacter } from './yaml-problems.js';
+import { YamlProblem, checkControlCharacters } from './yaml-problems.js';
 
 export type TreeResult =
   | { readonly ok: true; readonly root: TreeNode }
@@ -14,9 +14,9 @@ export type TreeResult =
 /** Reads the first document of `text`; never throws. */
 export function readTree(text: string): TreeResult {
   try {
-    const problem = checkSizeLimit(text) ?? controlCharacter(text);
+    const problem = checkSizeLimit(text) ?? checkControlCharacters(text);
     if (problem !== undefined) return { ok: false, problem };
-    return { ok: true, root: readPlainTree(text) ?? readLibraryTree(text) };
+    return { ok: true, root: readFastTree(text) ?? readLibraryTree(text) };
   } catch (error) {
     if (error instanceof YamlProblem) return { ok: false, problem: error };
     return { ok: false, problem: new YamlProblem(String(error), { line: 1, column: 1 }) };
@@ -35,7 +35,7 @@ function checkSizeLimit(text: string): YamlProblem | undefined {
     column: (linesWithinLimit.at(-1) ?? '').length + 1,
   };
   const hint = 'have a unit download large files instead of embedding them';
-  return new YamlProblem(`larger than ${inMebibytes(limits.textBytes)}`, position, {
+  return new YamlProblem(`larger than ${formatMebibytes(limits.textBytes)}`, position, {
     rule: 'limit',
     hint,
   });
@@ -45,7 +45,7 @@ function checkSizeLimit(text: string): YamlProblem | undefined {
  * Returns the value of `key` in a map. If the key is repeated, its maps or lists are merged, and
  * otherwise the last non-null value wins.
  */
-export function valueOf(node: TreeNode | undefined, key: string): TreeNode | undefined {
+export function getValue(node: TreeNode | undefined, key: string): TreeNode | undefined {
   if (node?.kind !== 'map') return undefined;
   // Hot path: keys are looked up many times and rarely repeated. An indexed loop avoids the
   // iterator's allocation per step.
@@ -80,6 +80,6 @@ function mergeDuplicateValues(entries: readonly MapEntry[], key: string): TreeNo
 }
 
 /** Returns the last entry with this key, which must be spelled with underscores. */
-export function entryOf(node: TreeNode | undefined, key: string): MapEntry | undefined {
+export function getEntry(node: TreeNode | undefined, key: string): MapEntry | undefined {
   return node?.kind === 'map' ? node.entries.findLast((entry) => entry.key === key) : undefined;
 }

@@ -3,14 +3,14 @@
 import { decodeText } from '@corral/kit';
 import { gunzip } from './content.js';
 import { CloudinitError } from './errors.js';
-import { inMebibytes, limits } from './limits.js';
-import { markNote } from './wrapping.js';
+import { formatMebibytes, limits } from './limits.js';
+import { byteOrderMarkNote } from './wrapping.js';
 import type { Note } from './wrapping.js';
 
 /** The maximum number of bytes of user-data to read from a file or stream. */
 export const userDataBytesMax: number = limits.textBytes;
 
-export type SavedText = {
+export type DecodedUserData = {
   readonly text: string;
   /** Warnings about file formats that Corral accepts but real CoreOS machines do not. */
   readonly notes: readonly Note[];
@@ -21,7 +21,7 @@ export type SavedText = {
  * Throws a CloudinitError (E_USER_DATA) if the gzip data is corrupt or too large, and a
  * TextEncodingError if the bytes are not text.
  */
-export function readUserData(bytes: Buffer): SavedText {
+export function readUserData(bytes: Buffer): DecodedUserData {
   const uncompressed = isGzip(bytes) ? decompress(bytes) : bytes;
   const message = findEncodingProblem(uncompressed);
   const notes: readonly Note[] =
@@ -39,8 +39,8 @@ function isGzip(bytes: Buffer): boolean {
 }
 
 function decompress(bytes: Buffer): Buffer {
-  const tooLargeMessage = `it unpacks to more than ${inMebibytes(limits.textBytes)}`;
-  const result = gunzip(bytes, { bytesMax: limits.textBytes, complaint: tooLargeMessage });
+  const tooLargeMessage = `it unpacks to more than ${formatMebibytes(limits.textBytes)}`;
+  const result = gunzip(bytes, { bytesMax: limits.textBytes, tooLargeMessage });
   if (result.ok) return result.bytes;
   const message = `Failed decompressing user-data from datasource: ${result.reason}`;
   throw new CloudinitError('E_USER_DATA', message);
@@ -49,7 +49,7 @@ function decompress(bytes: Buffer): Buffer {
 /** Real CoreOS machines require a first line that ends in LF, and only accept UTF-8 without a byte order mark. */
 function findEncodingProblem(bytes: Buffer): string | undefined {
   const start = bytes.toString('latin1', 0, 3);
-  if (start === '\u00ef\u00bb\u00bf') return markNote.message;
+  if (start === '\u00ef\u00bb\u00bf') return byteOrderMarkNote.message;
   if (/^(?:\u00ff\u00fe|\u00fe\u00ff|\0|.\0)/s.test(start)) {
     return 'CoreOS rejects UTF-16: save the file as UTF-8';
   }

@@ -16,7 +16,7 @@ export type Unwrapped = {
   readonly notes: readonly Note[];
 };
 
-export const markNote: Note = {
+export const byteOrderMarkNote: Note = {
   rule: 'file-form',
   line: 1,
   column: 1,
@@ -39,7 +39,7 @@ export function unwrap(input: string): Unwrapped | undefined {
   // Replace the preamble with spaces, because a second "---" marker would start a second document.
   const unwrapped = preamble.replace(/\S/g, ' ') + text.slice(preamble.length, fenceStart);
   const notes = [
-    ...(input.startsWith('\uFEFF') ? [markNote] : []),
+    ...(input.startsWith('\uFEFF') ? [byteOrderMarkNote] : []),
     ...(preamble === '' ? [] : [preambleNote(preamble)]),
     ...(preamble === '' && fenceStart !== undefined
       ? [closingFenceNote(text.slice(0, fenceStart))]

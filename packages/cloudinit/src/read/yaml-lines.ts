@@ -13,74 +13,74 @@ export class YamlLines {
   }
 
   /** Returns the text of the line with this 1-based number. */
-  at(line: number): string {
+  lineText(line: number): string {
     return this.#lines[line - 1] ?? '';
   }
 
-  from({ line, column }: Position): string {
-    return this.at(line).slice(column - 1);
+  textFrom({ line, column }: Position): string {
+    return this.lineText(line).slice(column - 1);
   }
 
   /**
    * If `position` is on a blank or comment line, returns the start of the next line with content.
    * Otherwise returns `position`.
    */
-  textFrom(position: Position): Position {
+  skipBlankLines(position: Position): Position {
     let { line } = position;
     while (line < this.#lines.length && this.#isBlank(line)) line += 1;
     return line === position.line || this.#isBlank(line) ? position : { line, column: 1 };
   }
 
   /** Returns the key at the start of a line, after any list hyphens, or undefined if there is none. */
-  keyOf(line: number): string | undefined {
-    return /^[\s-]*([^\s#-][^:]*):(?=\s|$)/.exec(this.at(line))?.[1]?.trimEnd();
+  leadingKey(line: number): string | undefined {
+    return /^[\s-]*([^\s#-][^:]*):(?=\s|$)/.exec(this.lineText(line))?.[1]?.trimEnd();
   }
 
   /** Returns the column where a line's content starts, after any list hyphens. */
-  columnOf(line: number): number {
-    return (/^\s*(?:- +)*/.exec(this.at(line))?.[0] ?? '').length + 1;
+  contentColumn(line: number): number {
+    return (/^\s*(?:- +)*/.exec(this.lineText(line))?.[0] ?? '').length + 1;
   }
 
   /** Returns the nearest preceding line whose content starts at or before `column`, or 0 if there is none. */
-  above({ line, column }: Position): number {
+  findLineAbove({ line, column }: Position): number {
     for (let previous = line - 1; previous > 0; previous -= 1) {
-      if (!this.#isBlank(previous) && this.columnOf(previous) <= column) return previous;
+      if (!this.#isBlank(previous) && this.contentColumn(previous) <= column) return previous;
     }
     return 0;
   }
 
   /** Returns the line of the first key colon at or after `position`. That colon belongs to the misplaced key. */
-  colonFrom(position: Position): number {
-    if (keyColonPattern.test(this.from(position))) return position.line;
+  findColonLine(position: Position): number {
+    if (keyColonPattern.test(this.textFrom(position))) return position.line;
     for (let line = position.line + 1; line <= this.#lines.length; line += 1) {
-      if (!this.#isBlank(line) && keyColonPattern.test(this.at(line))) return line;
+      if (!this.#isBlank(line) && keyColonPattern.test(this.lineText(line))) return line;
     }
     return position.line;
   }
 
   /** Returns the line after a plain scalar, which continues over further-indented lines that have no colon. */
-  behindText(position: Position): number {
+  findLineAfterScalar(position: Position): number {
     for (let line = position.line + 1; line <= this.#lines.length; line += 1) {
       if (this.#isBlank(line)) continue;
-      if (this.columnOf(line) <= position.column || keyColonPattern.test(this.at(line)))
+      if (this.contentColumn(line) <= position.column || keyColonPattern.test(this.lineText(line)))
         return line;
     }
-    return this.end;
+    return this.endLine;
   }
 
   /**
    * For a quote that is not closed on its own line, returns the next line with the same quote
    * character, or undefined if there is none.
    */
-  quoteFrom({ line, column }: Position): number | undefined {
-    const prefix = this.at(line).slice(0, column);
+  findClosingQuoteLine({ line, column }: Position): number | undefined {
+    const prefix = this.lineText(line).slice(0, column);
     const quote = prefix.lastIndexOf('"') > prefix.lastIndexOf("'") ? '"' : "'";
     const index = this.#lines.findIndex((text, i) => i >= line && text.includes(quote));
     return index < 0 ? undefined : index + 1;
   }
 
   /** Returns the first line, up to `lastLine`, whose value opens a quote without closing it. */
-  openQuote(lastLine: number): number | undefined {
+  findUnclosedQuoteLine(lastLine: number): number | undefined {
     const unclosedQuotePattern = /(?:^|[:-] +)(?:"(?:\\.|[^"\\])*|'[^']*)$/;
     const index = this.#lines.findIndex(
       (text, i) => i < lastLine && unclosedQuotePattern.test(text),
@@ -89,10 +89,10 @@ export class YamlLines {
   }
 
   /** Whether the previous non-blank line ends in an unquoted value, which could continue on `line`. */
-  isPlainAbove(line: number): boolean {
+  followsPlainScalar(line: number): boolean {
     let previous = line - 1;
     while (previous > 0 && this.#isBlank(previous)) previous -= 1;
-    return previous > 0 && !/(:|[:-] +(["'[{|>&*!].*)?)$/.test(this.at(previous));
+    return previous > 0 && !/(:|[:-] +(["'[{|>&*!].*)?)$/.test(this.lineText(previous));
   }
 
   /**
@@ -100,22 +100,22 @@ export class YamlLines {
    * content of its items.
    */
   isBetweenItems(line: number): boolean {
-    const column = this.columnOf(line);
-    if (/^\s*- /.test(this.at(line))) return false;
+    const column = this.contentColumn(line);
+    if (/^\s*- /.test(this.lineText(line))) return false;
     for (let previous = line - 1; previous > 0; previous -= 1) {
-      const hyphenIndex = /^(\s*)- /.exec(this.at(previous))?.[1]?.length ?? Infinity;
-      if (this.#isBlank(previous) || this.columnOf(previous) <= column) return false;
+      const hyphenIndex = /^(\s*)- /.exec(this.lineText(previous))?.[1]?.length ?? Infinity;
+      if (this.#isBlank(previous) || this.contentColumn(previous) <= column) return false;
       if (hyphenIndex + 1 < column) return true;
     }
     return false;
   }
 
   /** The number of the line after the last one. */
-  get end(): number {
+  get endLine(): number {
     return this.#lines.length + (this.#lines.at(-1) === '' ? 0 : 1);
   }
 
   #isBlank(line: number): boolean {
-    return /^\s*(#|$)/.test(this.at(line));
+    return /^\s*(#|$)/.test(this.lineText(line));
   }
 }

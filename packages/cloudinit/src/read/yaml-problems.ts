@@ -2,14 +2,14 @@
 // the original prints. That number is 0-based for scanner errors, and always 1 for errors in later
 // phases.
 import type { Document, LineCounter } from 'yaml';
-import { nameCharacter } from './characters.js';
+import { describeCharacter } from './characters.js';
 import { explainSyntax } from './syntax-hints.js';
 import type { Position, TreeNode } from './tree-node.js';
 import { YamlLines } from './yaml-lines.js';
 
 export class YamlProblem extends Error {
   readonly rule: 'syntax' | 'limit';
-  readonly at: Position;
+  readonly position: Position;
   /** The line number in the original's report. */
   readonly referenceLine: number;
   /** The original's message. It differs from `message` if the original's wording is unhelpful. */
@@ -28,7 +28,7 @@ export class YamlProblem extends Error {
   ) {
     super(message);
     this.rule = options.rule ?? 'syntax';
-    this.at = position;
+    this.position = position;
     this.referenceLine = options.referenceLine ?? 1;
     this.referenceMessage = options.referenceMessage ?? message;
     this.hint = options.hint;
@@ -65,7 +65,7 @@ const libyamlMessages: readonly (readonly [string, RegExp, string])[] = [
 ];
 
 /** Returns the document's first error. An unknown directive, which the library only warns about, also counts. */
-export function libraryProblem(
+export function findLibraryProblem(
   document: Document,
   text: string,
   counter: LineCounter,
@@ -79,10 +79,10 @@ export function libraryProblem(
   )?.[2];
   const { line, col } = counter.linePos(Math.min(error.pos[0], text.length));
   const lines = new YamlLines(text);
-  const position = lines.textFrom({ line, column: col });
+  const position = lines.skipBlankLines({ line, column: col });
   const libyamlError = predictLibyamlError(libyamlMessage ?? libraryMessage, position, lines);
   const explained = explainSyntax(libyamlError.message, position, lines);
-  return new YamlProblem(libyamlError.message, explained.at, {
+  return new YamlProblem(libyamlError.message, explained.position, {
     referenceLine: Math.max(1, libyamlError.line - 1),
     hint: explained.hint ?? (libyamlMessage === undefined ? undefined : libraryMessage),
   });
@@ -100,35 +100,36 @@ function predictLibyamlError(
   const { line } = position;
   switch (message) {
     case endOfStreamMessage: {
-      const closingLine = lines.quoteFrom(position);
+      const closingLine = lines.findClosingQuoteLine(position);
       return closingLine === undefined
-        ? { message, line: lines.end }
+        ? { message, line: lines.endLine }
         : { message: missingKeyMessage, line: closingLine };
     }
     case missingColonMessage:
-      return { message, line: lines.behindText(position) };
+      return { message, line: lines.findLineAfterScalar(position) };
     case invalidStartMessage:
-      if (!lines.at(line).startsWith('\t') || !lines.isPlainAbove(line)) return { message, line };
+      if (!lines.lineText(line).startsWith('\t') || !lines.followsPlainScalar(line))
+        return { message, line };
       return { message: 'found a tab character that violates indentation', line };
     case missingKeyMessage:
-      if (/^\s*\t/.test(lines.at(line))) {
+      if (/^\s*\t/.test(lines.lineText(line))) {
         return { message: 'found a tab character where an indentation space is expected', line };
       }
       if (lines.isBetweenItems(line)) return { message: missingHyphenMessage, line };
-      if (position.column > 1 || lines.columnOf(line) > 1) return { message, line };
+      if (position.column > 1 || lines.contentColumn(line) > 1) return { message, line };
       return { message: 'did not find expected <document start>', line };
     case mappingValuesMessage: {
-      if (/^[%@`]/.test(lines.from(position))) return { message: invalidStartMessage, line };
-      if (position.column > lines.columnOf(line))
-        return { message, line: lines.colonFrom(position) };
-      if (lines.from(position).startsWith('- ')) return { message: missingKeyMessage, line };
+      if (/^[%@`]/.test(lines.textFrom(position))) return { message: invalidStartMessage, line };
+      if (position.column > lines.contentColumn(line))
+        return { message, line: lines.findColonLine(position) };
+      if (lines.textFrom(position).startsWith('- ')) return { message: missingKeyMessage, line };
       // Without a colon, the first key of a map could still be a plain scalar. A later one is a key
       // that lacks its colon.
-      const previousLine = lines.above(position);
-      const isFirstKey = previousLine === 0 || lines.columnOf(previousLine) < position.column;
+      const previousLine = lines.findLineAbove(position);
+      const isFirstKey = previousLine === 0 || lines.contentColumn(previousLine) < position.column;
       return {
         message: isFirstKey ? mappingValuesMessage : missingColonMessage,
-        line: lines.behindText(position),
+        line: lines.findLineAfterScalar(position),
       };
     }
     default:
@@ -137,7 +138,7 @@ function predictLibyamlError(
 }
 
 /** Reports the first character that YAML forbids, including those that stand for invalid UTF-8 bytes. */
-export function controlCharacter(text: string): YamlProblem | undefined {
+export function checkControlCharacters(text: string): YamlProblem | undefined {
   const forbiddenPattern =
     /[\u0000-\u0008\u000b\u000c\u000e-\u001f\u007f-\u0084\u0086-\u009f\ufffe\uffff]/;
   const offset = text.search(forbiddenPattern);
@@ -147,22 +148,22 @@ export function controlCharacter(text: string): YamlProblem | undefined {
     line: precedingLines.length,
     column: (precedingLines.at(-1) ?? '').length + 1,
   };
-  const hint = `found ${nameCharacter(text[offset] ?? '')}: delete it`;
+  const hint = `found ${describeCharacter(text[offset] ?? '')}: delete it`;
   return new YamlProblem('control characters are not allowed', position, { hint });
 }
 
 /** Formats a value like Go's %#v. Used for keys that are not scalars, such as an unrendered `{{ x }}`. */
-export function goSyntax(node: TreeNode): string {
+export function formatGoValue(node: TreeNode): string {
   switch (node.kind) {
     case 'null':
       return 'interface {}(nil)';
     case 'scalar':
       return node.type === 'string' ? JSON.stringify(node.text) : String(node.value);
     case 'list':
-      return `[]interface {}{${node.items.map(goSyntax).join(', ')}}`;
+      return `[]interface {}{${node.items.map(formatGoValue).join(', ')}}`;
     case 'map': {
       const entries = node.entries.map(
-        ({ key, written: rawKey, value }) => `${JSON.stringify(rawKey ?? key)}:${goSyntax(value)}`,
+        ({ key, rawKey, value }) => `${JSON.stringify(rawKey ?? key)}:${formatGoValue(value)}`,
       );
       return `map[interface {}]interface {}{${entries.join(', ')}}`;
     }

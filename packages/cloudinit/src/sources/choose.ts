@@ -2,15 +2,15 @@
 // (coreos-cloudinit 1.9.3, coreos-cloudinit.go)
 import { backoff } from '@corral/kit';
 import type { Clock } from '@corral/kit';
-import type { Source } from './source.js';
+import type { DataSource } from './source.js';
 
 const timeoutMs = 5 * 60_000;
 
 /** Resolves to undefined if no source becomes available within five minutes, or if none ever can. */
 export async function chooseSource(
-  sources: readonly Source[],
+  sources: readonly DataSource[],
   options: { readonly clock: Clock; readonly log: (line: string) => void },
-): Promise<Source | undefined> {
+): Promise<DataSource | undefined> {
   const controller = new AbortController();
   const timer = options.clock.setTimer(timeoutMs, () => controller.abort());
   try {
@@ -27,15 +27,15 @@ export async function chooseSource(
 
 /** Rejects if the source is unavailable and cannot appear later. */
 async function waitUntilAvailable(
-  source: Source,
+  source: DataSource,
   { clock, log }: { readonly clock: Clock; readonly log: (line: string) => void },
   signal: AbortSignal,
-): Promise<Source> {
+): Promise<DataSource> {
   const delays = backoff({ firstMs: 100, maxMs: 30_000 });
   let lastLoggedReason = '';
   for (;;) {
     log(`Checking availability of "${source.type}"`);
-    const reason = await source.whyNot(signal);
+    const reason = await source.checkAvailability(signal);
     if (reason === undefined) return source;
     signal.throwIfAborted();
     if (reason !== lastLoggedReason) log(`"${source.type}" is not available: ${reason}`);

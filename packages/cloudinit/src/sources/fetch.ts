@@ -3,25 +3,25 @@
 import { TextEncodingError, errorMessage } from '@corral/kit';
 import { CloudinitError } from '../read/errors.js';
 import { readUserData } from '../read/user-data.js';
-import type { SavedText } from '../read/user-data.js';
+import type { DecodedUserData } from '../read/user-data.js';
 import { chooseSource } from './choose.js';
 import { openSource } from './open.js';
 import type { SourceChoice } from './open.js';
-import type { Source, Surroundings } from './source.js';
+import type { DataSource, Dependencies } from './source.js';
 
 export type FetchedUserData = {
-  readonly source: Source;
+  readonly source: DataSource;
   /**
    * Undefined if the user-data could not be read. The error has been logged, and the source's
    * metadata still applies.
    */
-  readonly saved: SavedText | undefined;
+  readonly content: DecodedUserData | undefined;
 };
 
 /** Resolves to undefined if no source is available. */
 export async function fetchUserData(
   choices: readonly SourceChoice[],
-  dependencies: Surroundings,
+  dependencies: Dependencies,
 ): Promise<FetchedUserData | undefined> {
   const { log } = dependencies;
   const sources = await Promise.all(choices.map((choice) => openSource(choice, dependencies)));
@@ -32,14 +32,14 @@ export async function fetchUserData(
   }
   log(`Fetching user-data from datasource of type "${source.type}"`);
   try {
-    return { source, saved: readUserData(await source.userData()) };
+    return { source, content: readUserData(await source.userData()) };
   } catch (error) {
     log(`${describeFetchError(error, source)}. Continuing...`);
-    return { source, saved: undefined };
+    return { source, content: undefined };
   }
 }
 
-function describeFetchError(error: unknown, { place: location }: Source): string {
+function describeFetchError(error: unknown, { location }: DataSource): string {
   if (error instanceof TextEncodingError) return `${location}: ${error.message}`;
   // These messages already include their context.
   if (error instanceof CloudinitError && error.code === 'E_USER_DATA') return error.message;

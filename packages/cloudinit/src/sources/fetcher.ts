@@ -7,36 +7,36 @@ import {
   trustedCertificates,
   withoutPassword,
 } from '@corral/kit';
-import { httpExchange } from '@corral/kit/http';
-import type { HttpAnswer, HttpOptions } from '@corral/kit/http';
+import { sendHttpRequest } from '@corral/kit/http';
+import type { HttpResponse, HttpOptions } from '@corral/kit/http';
 import { CloudinitError } from '../read/errors.js';
 import { limits } from '../read/limits.js';
-import { proxyFrom } from './proxy.js';
-import type { Surroundings } from './source.js';
+import { proxyFromEnvironment } from './proxy.js';
+import type { Dependencies } from './source.js';
 
 export type Headers = Readonly<Record<string, string>>;
 
 const timeoutMs = 10_000;
 
 export class Fetcher {
-  readonly #dependencies: Pick<Surroundings, 'clock' | 'log'>;
+  readonly #dependencies: Pick<Dependencies, 'clock' | 'log'>;
   readonly #http: HttpOptions;
   readonly #attemptsMax: number;
 
-  constructor(dependencies: Pick<Surroundings, 'clock' | 'log' | 'environment' | 'fetchAttempts'>) {
+  constructor(dependencies: Pick<Dependencies, 'clock' | 'log' | 'environment' | 'fetchAttempts'>) {
     const { environment } = dependencies;
     this.#dependencies = dependencies;
     this.#attemptsMax = dependencies.fetchAttempts;
     this.#http = {
       dialMap: (host) => host,
       trusted: () => trustedCertificates(environment),
-      proxyFor: proxyFrom(environment),
+      proxyFor: proxyFromEnvironment(environment),
       words: { service: 'the service', proxySetting: 'HTTP_PROXY=' },
     };
   }
 
   /** Sends one GET request. Resolves to the reason why it failed, or to undefined if it succeeded. */
-  async whyNot(
+  async checkAvailability(
     url: string,
     signal: AbortSignal,
     headers: Headers = {},
@@ -89,7 +89,7 @@ export class Fetcher {
   }
 
   /** Like `get`, but resolves to an empty buffer for a 4xx response. */
-  async getIfThere(url: string, headers: Headers = {}, bytesMax?: number): Promise<Buffer> {
+  async getOrEmpty(url: string, headers: Headers = {}, bytesMax?: number): Promise<Buffer> {
     try {
       return await this.get(url, headers, bytesMax);
     } catch (error) {
@@ -103,7 +103,7 @@ export class Fetcher {
     headers: Headers,
     bytesMax: number,
     callerSignal?: AbortSignal,
-  ): Promise<HttpAnswer> {
+  ): Promise<HttpResponse> {
     const timeoutController = new AbortController();
     const timeoutError = new Error(
       `${withoutPassword(url)} did not respond within ${timeoutMs / 1_000} seconds`,
@@ -117,7 +117,7 @@ export class Fetcher {
         : AbortSignal.any([timeoutController.signal, callerSignal]);
     try {
       const allHeaders = { 'User-Agent': 'coreos-cloudinit', ...headers };
-      return await httpExchange(this.#http, {
+      return await sendHttpRequest(this.#http, {
         method: 'GET',
         url,
         headers: allHeaders,

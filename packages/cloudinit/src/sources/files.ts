@@ -14,7 +14,7 @@ export function readSourceFile(path: string, bytesMax: number): Buffer {
   }
 }
 
-export function readIfThere(
+export function readFileIfExists(
   path: string,
   bytesMax: number = limits.metadataBytes,
 ): Buffer | undefined {
@@ -30,7 +30,7 @@ export function readIfThere(
  * Implements `DataSource.checkAvailability` for a path. An inaccessible path counts as available,
  * so that reading it reports the real error.
  */
-export function whyNotThere(path: string): string | undefined {
+export function checkPathAvailability(path: string): string | undefined {
   try {
     const exists = statSync(path, { throwIfNoEntry: false }) !== undefined;
     return exists ? undefined : `${path} does not exist`;

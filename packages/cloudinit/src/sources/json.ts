@@ -11,7 +11,7 @@ export function parseJson(bytes: Buffer, location: string): unknown {
   }
 }
 
-export function valueAt(value: unknown, ...path: readonly (string | number)[]): unknown {
+export function getPath(value: unknown, ...path: readonly (string | number)[]): unknown {
   return path.reduce<unknown>(
     (current, key) =>
       typeof current === 'object' && current !== null && Object.hasOwn(current, key)
@@ -21,12 +21,15 @@ export function valueAt(value: unknown, ...path: readonly (string | number)[]): 
   );
 }
 
-export function textAt(value: unknown, ...path: readonly (string | number)[]): string {
-  const result = valueAt(value, ...path);
+export function getString(value: unknown, ...path: readonly (string | number)[]): string {
+  const result = getPath(value, ...path);
   return typeof result === 'string' ? result : '';
 }
 
-export function listAt(value: unknown, ...path: readonly (string | number)[]): readonly unknown[] {
-  const result = valueAt(value, ...path);
+export function getArray(
+  value: unknown,
+  ...path: readonly (string | number)[]
+): readonly unknown[] {
+  const result = getPath(value, ...path);
   return Array.isArray(result) ? result : [];
 }

@@ -25,7 +25,7 @@ export function mergeMetadata(
  * Prefers the platform's addresses. Falls back to the variables from /etc/environment, which the
  * systemd unit passes in.
  */
-export function addressesFrom(
+export function resolveAddresses(
   { addresses }: Pick<Metadata, 'addresses'>,
   environment: Readonly<Record<string, string | undefined>>,
 ): Required<Addresses> {

@@ -5,9 +5,9 @@ import { parseAddress } from '../netconf/addresses.js';
 import { limits } from '../read/limits.js';
 import type { Addresses } from '../read/substitute.js';
 import type { Fetcher, Headers } from './fetcher.js';
-import { listAt, parseJson, textAt, valueAt } from './json.js';
-import { noMetadata } from './source.js';
-import type { Metadata, Source } from './source.js';
+import { getArray, parseJson, getString, getPath } from './json.js';
+import { emptyMetadata } from './source.js';
+import type { Metadata, DataSource } from './source.js';
 
 type Service = {
   readonly type: string;
@@ -19,16 +19,16 @@ type Service = {
   readonly metadata: (read: (path: string) => Promise<Buffer>) => Promise<Metadata>;
 };
 
-export function serviceSource(name: ServiceName, rootUrl: string, fetcher: Fetcher): Source {
+export function serviceSource(name: ServiceName, rootUrl: string, fetcher: Fetcher): DataSource {
   const { type, probe, userData, headers = {}, metadata } = services[name];
   const root = rootUrl.endsWith('/') ? rootUrl : `${rootUrl}/`;
-  const read = (path: string): Promise<Buffer> => fetcher.getIfThere(root + path, headers);
+  const read = (path: string): Promise<Buffer> => fetcher.getOrEmpty(root + path, headers);
   return {
     type,
-    place: withoutPassword(root + userData),
+    location: withoutPassword(root + userData),
     mayAppear: true,
-    whyNot: (signal) => fetcher.whyNot(root + probe, signal, headers),
-    userData: () => fetcher.getIfThere(root + userData, headers, limits.textBytes),
+    checkAvailability: (signal) => fetcher.checkAvailability(root + probe, signal, headers),
+    userData: () => fetcher.getOrEmpty(root + userData, headers, limits.textBytes),
     metadata: () => metadata(read),
   };
 }
@@ -95,13 +95,13 @@ const digitalocean: Service = {
   userData: `${digitaloceanVersion}/user-data`,
   async metadata(read) {
     const bytes = await read(`${digitaloceanVersion}.json`);
-    if (bytes.length === 0) return noMetadata;
+    if (bytes.length === 0) return emptyMetadata;
     const droplet = parseJson(bytes, `${digitaloceanVersion}.json`);
     const getAddress = (scope: string, family: string): string =>
-      parseAddress(textAt(droplet, 'interfaces', scope, 0, family, 'ip_address')) ?? '';
+      parseAddress(getString(droplet, 'interfaces', scope, 0, family, 'ip_address')) ?? '';
     return {
-      hostname: textAt(droplet, 'hostname'),
-      sshKeys: listAt(droplet, 'public_keys').filter((key) => typeof key === 'string'),
+      hostname: getString(droplet, 'hostname'),
+      sshKeys: getArray(droplet, 'public_keys').filter((key) => typeof key === 'string'),
       addresses: {
         publicIpv4: getAddress('public', 'ipv4'),
         publicIpv6: getAddress('public', 'ipv6'),
@@ -120,12 +120,12 @@ const packet: Service = {
   userData: 'userdata',
   async metadata(read) {
     const bytes = await read('metadata');
-    if (bytes.length === 0) return noMetadata;
+    if (bytes.length === 0) return emptyMetadata;
     const document = parseJson(bytes, 'metadata');
     return {
-      hostname: textAt(document, 'hostname'),
-      sshKeys: listAt(document, 'ssh_keys').filter((key) => typeof key === 'string'),
-      addresses: parsePacketAddresses(listAt(document, 'network', 'addresses')),
+      hostname: getString(document, 'hostname'),
+      sshKeys: getArray(document, 'ssh_keys').filter((key) => typeof key === 'string'),
+      addresses: parsePacketAddresses(getArray(document, 'network', 'addresses')),
       network: document,
     };
   },
@@ -135,9 +135,9 @@ const packet: Service = {
 function parsePacketAddresses(entries: readonly unknown[]): Addresses {
   const addresses: { -readonly [Name in keyof Addresses]: Addresses[Name] } = {};
   for (const entry of entries) {
-    const address = parseAddress(textAt(entry, 'address')) ?? '';
-    if (valueAt(entry, 'address_family') !== 4) addresses.publicIpv6 = address;
-    else if (valueAt(entry, 'public') === true) addresses.publicIpv4 = address;
+    const address = parseAddress(getString(entry, 'address')) ?? '';
+    if (getPath(entry, 'address_family') !== 4) addresses.publicIpv6 = address;
+    else if (getPath(entry, 'public') === true) addresses.publicIpv4 = address;
     else addresses.privateIpv4 = address;
   }
   return addresses;

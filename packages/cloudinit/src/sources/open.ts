@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import type { Fetcher } from './fetcher.js';
 import type { ServiceName } from './metadata-service.js';
-import type { Source, Surroundings } from './source.js';
+import type { DataSource, Dependencies } from './source.js';
 
 export type SourceChoice = {
   readonly flag:
@@ -25,14 +25,14 @@ export type SourceChoice = {
 
 export async function openSource(
   { flag, value }: SourceChoice,
-  dependencies: Surroundings,
-): Promise<Source> {
+  dependencies: Dependencies,
+): Promise<DataSource> {
   const { root, run } = dependencies;
   const productFile = join(root, 'sys/class/dmi/id/product_name');
   const createFetcher = async (): Promise<Fetcher> =>
     new (await import('./fetcher.js')).Fetcher(dependencies);
   const importSimpleSources = () => import('./plain.js');
-  const openService = async (name: ServiceName): Promise<Source> =>
+  const openService = async (name: ServiceName): Promise<DataSource> =>
     (await import('./metadata-service.js')).serviceSource(name, value, await createFetcher());
   switch (flag) {
     case 'from-file':

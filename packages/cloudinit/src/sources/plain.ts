@@ -2,25 +2,25 @@
 import { withoutPassword } from '@corral/kit';
 import { limits } from '../read/limits.js';
 import type { Fetcher } from './fetcher.js';
-import { whyNotThere, readIfThere, readSourceFile } from './files.js';
-import type { Source, Surroundings } from './source.js';
+import { checkPathAvailability, readFileIfExists, readSourceFile } from './files.js';
+import type { DataSource, Dependencies } from './source.js';
 
-export function fileSource(file: string): Source {
+export function fileSource(file: string): DataSource {
   return {
     type: 'local-file',
-    place: file,
+    location: file,
     mayAppear: true,
-    whyNot: () => whyNotThere(file),
+    checkAvailability: () => checkPathAvailability(file),
     userData: () => readSourceFile(file, limits.textBytes),
   };
 }
 
-export function urlSource(url: string, fetcher: Fetcher): Source {
+export function urlSource(url: string, fetcher: Fetcher): DataSource {
   return {
     type: 'url',
-    place: withoutPassword(url),
+    location: withoutPassword(url),
     mayAppear: true,
-    whyNot: (signal) => fetcher.whyNot(url, signal),
+    checkAvailability: (signal) => fetcher.checkAvailability(url, signal),
     userData: () => fetcher.get(url, {}, limits.textBytes),
   };
 }
@@ -31,15 +31,16 @@ const urlParameter = 'cloud-config-url';
 export function procCmdlineSource(
   file: string,
   fetcher: Fetcher,
-  { log }: Pick<Surroundings, 'log'>,
-): Source {
-  const url = findUrlParameter(readIfThere(file)?.toString('utf8') ?? '', log);
+  { log }: Pick<Dependencies, 'log'>,
+): DataSource {
+  const url = findUrlParameter(readFileIfExists(file)?.toString('utf8') ?? '', log);
   return {
     type: 'proc-cmdline',
-    place: withoutPassword(url),
+    location: withoutPassword(url),
     mayAppear: false,
     // The URL is not contacted until the user-data is fetched.
-    whyNot: () => (url === '' ? `there is no ${urlParameter}=URL in ${file}` : undefined),
+    checkAvailability: () =>
+      url === '' ? `there is no ${urlParameter}=URL in ${file}` : undefined,
     userData: () => fetcher.get(url, {}, limits.textBytes),
   };
 }
@@ -58,13 +59,13 @@ function findUrlParameter(text: string, log: (line: string) => void): string {
 }
 
 /** CloudSigma provides its server context on the second serial port, which this program cannot read. */
-export function cloudsigmaSource(productFile: string): Source {
+export function cloudsigmaSource(productFile: string): DataSource {
   return {
     type: 'server-context',
-    place: 'the server context',
+    location: 'the server context',
     mayAppear: false,
-    whyNot() {
-      const product = readIfThere(productFile)?.toString('utf8') ?? '';
+    checkAvailability() {
+      const product = readFileIfExists(productFile)?.toString('utf8') ?? '';
       return product.startsWith('CloudSigma')
         ? 'the server context is provided on a serial port, which this program does not read; ' +
             'pass the user-data with -from-file=FILE or -from-url=URL'

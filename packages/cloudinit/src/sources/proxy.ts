@@ -1,8 +1,8 @@
 // Selects the HTTP proxy for a URL from the same environment variables that Go programs read. (Go,
 // net/http, ProxyFromEnvironment)
-import { unbracketed } from '@corral/kit';
+import { unbracketHost } from '@corral/kit';
 
-export function proxyFrom(
+export function proxyFromEnvironment(
   environment: Readonly<Record<string, string | undefined>>,
 ): (target: URL) => string | undefined {
   // An empty variable counts as unset.
@@ -15,7 +15,7 @@ export function proxyFrom(
     .map((entry) => entry.trim().toLowerCase());
   return (target) => {
     const proxy = readVariable(target.protocol === 'https:' ? 'HTTPS_PROXY' : 'HTTP_PROXY');
-    const host = unbracketed(target.hostname).toLowerCase();
+    const host = unbracketHost(target.hostname).toLowerCase();
     // Loopback addresses never use a proxy.
     const isLoopback = host === 'localhost' || host === '::1' || host.startsWith('127.');
     const port = target.port === '' ? (target.protocol === 'https:' ? '443' : '80') : target.port;
@@ -29,6 +29,6 @@ export function proxyFrom(
 function matchesNoProxy(entry: string, host: string, port: string): boolean {
   if (entry === '' || entry === '*') return entry === '*';
   const [, name = entry, entryPort = port] = /^(.*[^:]):(\d+)$/.exec(entry) ?? [];
-  const domain = unbracketed(name).replace(/^\.+/, '');
+  const domain = unbracketHost(name).replace(/^\.+/, '');
   return entryPort === port && (host === domain || host.endsWith(`.${domain}`));
 }

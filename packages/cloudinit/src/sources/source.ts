@@ -1,7 +1,7 @@
 // The interface of a data source, which provides user-data and metadata. Only one source is used
 // per run, and sources are never merged.
 import type { Clock } from '@corral/kit';
-import type { Run } from '@corral/units';
+import type { ProgramRunner } from '@corral/units';
 import type { Addresses } from '../read/substitute.js';
 
 /** The information that a cloud platform provides about a machine. */
@@ -17,7 +17,7 @@ export type Metadata = {
   readonly network: unknown;
 };
 
-export const noMetadata: Metadata = {
+export const emptyMetadata: Metadata = {
   hostname: '',
   sshKeys: [],
   addresses: {},
@@ -26,15 +26,15 @@ export const noMetadata: Metadata = {
 
 type Awaitable<T> = T | Promise<T>;
 
-export type Source = {
+export type DataSource = {
   /** The original's name for this type of source. */
   readonly type: string;
   /** The file or URL of the user-data, for messages. */
-  readonly place: string;
+  readonly location: string;
   /** Whether an unavailable source may become available later, so that polling makes sense. */
   readonly mayAppear: boolean;
   /** Returns the reason why the source cannot be read now, or undefined if it is available. */
-  whyNot(signal: AbortSignal): Awaitable<string | undefined>;
+  checkAvailability(signal: AbortSignal): Awaitable<string | undefined>;
   /** Returns an empty buffer if there is no user-data. */
   userData(): Awaitable<Buffer>;
   /** Absent if this type of source has no metadata. */
@@ -46,12 +46,12 @@ export type Machine = {
   /** The root of the machine's file system. */
   readonly root: string;
   readonly clock: Clock;
-  readonly run: Run;
+  readonly run: ProgramRunner;
   /** The base URL of GitHub's API, with a trailing slash. */
   readonly githubApi: string;
 };
 
-export type Surroundings = Machine & {
+export type Dependencies = Machine & {
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly log: (line: string) => void;
   /** The maximum number of attempts to fetch a URL. */

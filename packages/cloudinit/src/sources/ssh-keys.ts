@@ -3,12 +3,12 @@
 import { withoutPassword } from '@corral/kit';
 import type { KeySource } from '../config/cloud-config.js';
 import { Fetcher } from './fetcher.js';
-import { parseJson, textAt } from './json.js';
-import type { Surroundings } from './source.js';
+import { parseJson, getString } from './json.js';
+import type { Dependencies } from './source.js';
 
 export async function fetchKeys(
   source: KeySource,
-  dependencies: Surroundings,
+  dependencies: Dependencies,
 ): Promise<readonly string[]> {
   const url =
     source.kind === 'url'
@@ -17,5 +17,5 @@ export async function fetchKeys(
   const displayUrl = withoutPassword(url);
   const list = parseJson(await new Fetcher(dependencies).get(url), displayUrl);
   if (!Array.isArray(list)) throw new Error(`${displayUrl}: the response is not a list of keys`);
-  return list.map((entry) => textAt(entry, 'key')).filter((key) => key !== '');
+  return list.map((entry) => getString(entry, 'key')).filter((key) => key !== '');
 }

@@ -2,23 +2,23 @@
 // from an OVF environment or queried individually. (coreos-cloudinit 1.9.3, datasource/vmware)
 import { isIP } from 'node:net';
 import { decodeText, errorMessage } from '@corral/kit';
-import type { Run } from '@corral/units';
+import type { ProgramRunner } from '@corral/units';
 import { decodeContent } from '../read/content.js';
-import { inMebibytes, limits } from '../read/limits.js';
+import { formatMebibytes, limits } from '../read/limits.js';
 import type { Addresses } from '../read/substitute.js';
 import { parseCidr } from '../netconf/addresses.js';
 import type { Fetcher } from './fetcher.js';
-import { readIfThere, whyNotThere } from './files.js';
-import type { Metadata, Source } from './source.js';
-import { elementsAt, parseXml } from './xml.js';
+import { readFileIfExists, checkPathAvailability } from './files.js';
+import type { Metadata, DataSource } from './source.js';
+import { findElements, parseXml } from './xml.js';
 
 /** Reads a key, given without its `guestinfo.` prefix. Resolves to '' if the key is not set. */
 type KeyReader = (key: string) => Promise<string>;
 
 /** Reads the keys from an OVF environment file. */
-export function ovfSource(file: string, fetcher: Fetcher): Source {
+export function ovfSource(file: string, fetcher: Fetcher): DataSource {
   const createReader = (): KeyReader => {
-    const bytes = readIfThere(file) ?? Buffer.alloc(0);
+    const bytes = readFileIfExists(file) ?? Buffer.alloc(0);
     try {
       return createOvfReader(decodeText(bytes));
     } catch (error) {
@@ -27,9 +27,9 @@ export function ovfSource(file: string, fetcher: Fetcher): Source {
   };
   return {
     type: 'vmware',
-    place: file,
+    location: file,
     mayAppear: false,
-    whyNot: () => whyNotThere(file),
+    checkAvailability: () => checkPathAvailability(file),
     userData: () => readVmwareUserData(createReader(), fetcher),
     metadata: () => readVmwareMetadata(createReader()),
   };
@@ -43,7 +43,11 @@ const alternativesHint =
  * Reads the keys through the hypervisor's backdoor channel. That takes special CPU instructions, so
  * VMware's own tool does it.
  */
-export function guestinfoSource(productFile: string, run: Run, fetcher: Fetcher): Source {
+export function guestinfoSource(
+  productFile: string,
+  run: ProgramRunner,
+  fetcher: Fetcher,
+): DataSource {
   const queryGuestinfo: KeyReader = async (key) => {
     const { code, output } = await run(rpcTool, [`info-get guestinfo.${key}`]);
     return code === 0 ? output.replace(/\n$/, '') : '';
@@ -54,10 +58,10 @@ export function guestinfoSource(productFile: string, run: Run, fetcher: Fetcher)
   };
   return {
     type: 'vmware',
-    place: 'guestinfo',
+    location: 'guestinfo',
     mayAppear: false,
-    async whyNot() {
-      const product = readIfThere(productFile)?.toString('utf8') ?? '';
+    async checkAvailability() {
+      const product = readFileIfExists(productFile)?.toString('utf8') ?? '';
       if (!product.startsWith('VMware'))
         return `this machine is not a VMware guest; ${alternativesHint}`;
       const { code } = await run(rpcTool, ['info-get guestinfo.ovfEnv']);
@@ -71,7 +75,7 @@ export function guestinfoSource(productFile: string, run: Run, fetcher: Fetcher)
 }
 
 function createOvfReader(ovfEnvironment: string): KeyReader {
-  const properties = elementsAt(parseXml(ovfEnvironment), 'PropertySection', 'Property');
+  const properties = findElements(parseXml(ovfEnvironment), 'PropertySection', 'Property');
   const values = new Map(
     properties.map(({ attributes }) => [
       attributes.get('key') ?? '',
@@ -86,7 +90,7 @@ async function readVmwareUserData(read: KeyReader, fetcher: Fetcher): Promise<Bu
   const url = data === '' ? await read('coreos.config.url') : '';
   const bytes = url === '' ? Buffer.from(data) : await fetcher.get(url);
   const encoding = await read('coreos.config.data.encoding');
-  const tooLargeMessage = `it unpacks to more than ${inMebibytes(limits.textBytes)}`;
+  const tooLargeMessage = `it unpacks to more than ${formatMebibytes(limits.textBytes)}`;
   const decoded = decodeContent(bytes, encoding, limits.textBytes, tooLargeMessage);
   if (decoded.ok) return decoded.bytes;
   throw new Error(decoded.reason);

@@ -4,34 +4,34 @@ import { join } from 'node:path';
 import { decodeText, errorMessage } from '@corral/kit';
 import { parseAddress } from '../netconf/addresses.js';
 import { limits } from '../read/limits.js';
-import { readIfThere, whyNotThere } from './files.js';
-import { noMetadata } from './source.js';
-import type { Metadata, Source } from './source.js';
-import { elementsAt, parseXml } from './xml.js';
+import { readFileIfExists, checkPathAvailability } from './files.js';
+import { emptyMetadata } from './source.js';
+import type { Metadata, DataSource } from './source.js';
+import { findElements, parseXml } from './xml.js';
 
-export function waagentSource(agentDir: string): Source {
+export function waagentSource(agentDir: string): DataSource {
   const userDataPath = join(agentDir, 'CustomData');
   return {
     type: 'waagent',
-    place: userDataPath,
+    location: userDataPath,
     mayAppear: true,
-    whyNot: () => whyNotThere(join(agentDir, 'provisioned')),
-    userData: () => readIfThere(userDataPath, limits.textBytes) ?? Buffer.alloc(0),
+    checkAvailability: () => checkPathAvailability(join(agentDir, 'provisioned')),
+    userData: () => readFileIfExists(userDataPath, limits.textBytes) ?? Buffer.alloc(0),
     metadata: () => readMetadata(join(agentDir, 'SharedConfig.xml')),
   };
 }
 
 function readMetadata(configPath: string): Metadata {
-  const bytes = readIfThere(configPath);
-  if (bytes === undefined) return noMetadata;
+  const bytes = readFileIfExists(configPath);
+  if (bytes === undefined) return emptyMetadata;
   try {
     const sharedConfig = parseXml(decodeText(bytes));
-    const instanceId = elementsAt(sharedConfig, 'Incarnation')[0]?.attributes.get('instance');
-    const instance = elementsAt(sharedConfig, 'Instances', 'Instance').find(
+    const instanceId = findElements(sharedConfig, 'Incarnation')[0]?.attributes.get('instance');
+    const instance = findElements(sharedConfig, 'Instances', 'Instance').find(
       ({ attributes }) => attributes.get('id') === instanceId,
     );
-    if (instance === undefined) return noMetadata;
-    const hosts = elementsAt(instance, 'InputEndpoints', 'Endpoint').flatMap(({ attributes }) => {
+    if (instance === undefined) return emptyMetadata;
+    const hosts = findElements(instance, 'InputEndpoints', 'Endpoint').flatMap(({ attributes }) => {
       const publicAddress = attributes.get('loadBalancedPublicAddress') ?? '';
       const [, bracketed, unbracketed] =
         /^(?:\[([^\]]*)\]|([^:]*)):[^:]*$/.exec(publicAddress) ?? [];
@@ -41,7 +41,7 @@ function readMetadata(configPath: string): Metadata {
       privateIpv4: parseAddress(instance.attributes.get('address') ?? '') ?? '',
       publicIpv4: parseAddress(hosts[0] ?? '') ?? '',
     };
-    return { ...noMetadata, addresses };
+    return { ...emptyMetadata, addresses };
   } catch (error) {
     throw new Error(`${configPath}: ${errorMessage(error)}`, { cause: error });
   }

@@ -49,7 +49,10 @@ export function parseXml(text: string): XmlElement {
 }
 
 /** Returns the descendants at the given path of element names. */
-export function elementsAt(element: XmlElement, ...path: readonly string[]): readonly XmlElement[] {
+export function findElements(
+  element: XmlElement,
+  ...path: readonly string[]
+): readonly XmlElement[] {
   return path.reduce<readonly XmlElement[]>(
     (matches, childName) =>
       matches.flatMap(({ children }) => children.filter((child) => child.name === childName)),

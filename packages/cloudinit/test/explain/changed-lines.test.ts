@@ -1,7 +1,7 @@
 // Tests that applying the hunks of a diff to the first text yields the second.
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { changedLines } from '../../src/explain/changed-lines.js';
+import { diffLines } from '../../src/explain/changed-lines.js';
 
 /** Applies hunks like patch(1). Throws if a context or removed line does not match `before`. */
 function applyHunks(before: readonly string[], hunks: readonly string[]): readonly string[] {
@@ -29,7 +29,7 @@ it('produces hunks that transform any text into any other', () => {
   const text = fc.array(fc.constantFrom('a', 'b', 'c', ''), { maxLength: 30 });
   fc.assert(
     fc.property(text, text, (before, after) => {
-      const hunks = changedLines(before, after);
+      const hunks = diffLines(before, after);
       expect(applyHunks(before, hunks)).toEqual(after);
       expect(hunks.length === 0).toBe(
         before.join('\n') === after.join('\n') && before.length === after.length,
@@ -43,5 +43,5 @@ it('produces valid hunks for texts that are too long for the LCS table', () => {
   const before = Array.from({ length: 3000 }, (_, i) => `a${i}`);
   const after = ['first', ...before.map((line, i) => (i % 2 === 0 ? line : `b${i}`))];
 
-  expect(applyHunks(before, changedLines(before, after))).toEqual(after);
+  expect(applyHunks(before, diffLines(before, after))).toEqual(after);
 });

@@ -1,13 +1,13 @@
 // Tests that each kind of step is described accurately, with its config line and without secrets.
 import { describe, expect, it } from 'vitest';
-import { explainPlan, explainWritten } from '../../src/explain/explain-plan.js';
+import { explainPlan, explainPlanWithContent } from '../../src/explain/explain-plan.js';
 import type { ExplainedStep } from '../../src/explain/explain-plan.js';
-import { readBody } from '../support/cloud-config.js';
+import { parseBody } from '../support/cloud-config.js';
 
 const key = 'ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEB';
 
 function explain(body: string): readonly ExplainedStep[] {
-  return explainPlan(readBody(body).config, {});
+  return explainPlan(parseBody(body).config, {});
 }
 
 function describeSteps(body: string): readonly string[] {
@@ -112,10 +112,10 @@ coreos:
 });
 
 it('escapes control characters in descriptions, and keeps file content out of the steps', () => {
-  const { config } = readBody(
+  const { config } = parseBody(
     'hostname: "a\\e[31m\\nb"\nwrite_files: [{path: "/\\u202ea", content: secret}]\n',
   );
-  const stepsWithContent = explainWritten(config, {});
+  const stepsWithContent = explainPlanWithContent(config, {});
 
   expect(stepsWithContent.map(({ step }) => step.words)).toEqual([
     String.raw`sets the host name to a\u001b[31m\u000ab`,

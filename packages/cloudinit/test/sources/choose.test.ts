@@ -2,7 +2,7 @@
 import { ManualClock } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { chooseSource } from '../../src/sources/choose.js';
-import type { Source } from '../../src/sources/source.js';
+import type { DataSource } from '../../src/sources/source.js';
 
 /** A source that becomes available at `availableAtMs`, and records the time of each check. */
 function fakeSource(type: string, clock: ManualClock, availableAtMs: number, mayAppear = true) {
@@ -11,14 +11,14 @@ function fakeSource(type: string, clock: ManualClock, availableAtMs: number, may
     checkTimes.push(clock.now());
     return clock.now() >= availableAtMs ? undefined : 'not yet';
   };
-  const source: Source = {
+  const source: DataSource = {
     type,
-    place: type,
+    location: type,
     mayAppear,
-    whyNot: checkAvailability,
+    checkAvailability,
     userData: () => Buffer.alloc(0),
   };
-  return { ...source, looked: checkTimes };
+  return { ...source, checkTimes };
 }
 
 it('picks the first source that becomes available, regardless of its position in the list', async () => {
@@ -34,7 +34,7 @@ it('picks the first source that becomes available, regardless of its position in
   await clock.advance(1_000);
 
   expect((await chosen)?.type).toBe('early');
-  expect(fastSource.looked).toEqual([0, 100, 300]);
+  expect(fastSource.checkTimes).toEqual([0, 100, 300]);
   expect(logLines.filter((line) => line.includes('early'))).toEqual([
     'Checking availability of "early"',
     '"early" is not available: not yet',
@@ -50,15 +50,18 @@ it('backs off to one check every 30 seconds, and gives up after five minutes', a
 
   const chosen = chooseSource([unavailableSource], { clock, log: () => undefined });
   await clock.advance(5 * 60_000 - 1);
-  const checksBeforeTimeout = unavailableSource.looked.length;
+  const checksBeforeTimeout = unavailableSource.checkTimes.length;
   await clock.advance(1);
 
   expect(await chosen).toBeUndefined();
-  expect(unavailableSource.looked.slice(0, 5)).toEqual([0, 100, 300, 700, 1_500]);
+  expect(unavailableSource.checkTimes.slice(0, 5)).toEqual([0, 100, 300, 700, 1_500]);
   expect(
-    unavailableSource.looked.slice(-2).map((time, i, times) => time - (times[i - 1] ?? time)),
+    unavailableSource.checkTimes.slice(-2).map((time, i, times) => time - (times[i - 1] ?? time)),
   ).toEqual([0, 30_000]);
-  expect([unavailableSource.looked.length, clock.pendingTimers]).toEqual([checksBeforeTimeout, 0]);
+  expect([unavailableSource.checkTimes.length, clock.pendingTimers]).toEqual([
+    checksBeforeTimeout,
+    0,
+  ]);
 });
 
 it('does not wait for sources that cannot appear later', async () => {

@@ -5,30 +5,26 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { describe, expect, it } from 'vitest';
 import { Fetcher } from '../../src/sources/fetcher.js';
-import { proxyFrom } from '../../src/sources/proxy.js';
-import { QuickClock } from '../support/program.js';
-import { localService } from '../support/servers.js';
+import { proxyFromEnvironment } from '../../src/sources/proxy.js';
+import { AutoAdvanceClock } from '../support/program.js';
+import { startLocalService } from '../support/servers.js';
 
 function createFetcher() {
-  const clock = new QuickClock();
+  const clock = new AutoAdvanceClock();
   const logLines: string[] = [];
   const log = (line: string): void => void logLines.push(line);
-  return {
-    clock,
-    said: logLines,
-    http: new Fetcher({ clock, log, environment: {}, fetchAttempts: 15 }),
-  };
+  return { clock, logLines, http: new Fetcher({ clock, log, environment: {}, fetchAttempts: 15 }) };
 }
 
 describe('Fetcher', () => {
   it('retries server errors with exponential backoff', async () => {
     const responses = [500, 503, 'there'];
-    await using service = await localService(() => responses.shift());
-    const { clock, said: logLines, http } = createFetcher();
+    await using service = await startLocalService(() => responses.shift());
+    const { clock, logLines, http } = createFetcher();
 
     expect((await http.get(`${service.root}x`)).toString()).toBe('there');
 
-    expect(clock.slept).toEqual([100, 200]);
+    expect(clock.sleeps).toEqual([100, 200]);
     expect(logLines).toEqual([
       `Fetching data from ${service.root}x. Attempt #1`,
       'Server error. HTTP status code: 500',
@@ -41,7 +37,7 @@ describe('Fetcher', () => {
   });
 
   it('gives up after 15 attempts, with delays of at most five seconds', async () => {
-    await using service = await localService(() => 500);
+    await using service = await startLocalService(() => 500);
     const { clock, http } = createFetcher();
 
     await expect(http.get(service.root)).rejects.toMatchObject({
@@ -49,12 +45,12 @@ describe('Fetcher', () => {
       message: `Unable to fetch data. Maximum retries reached: 15 (${service.root})`,
     });
 
-    expect(service.asked).toHaveLength(15);
-    expect(clock.slept.slice(0, 8)).toEqual([100, 200, 400, 800, 1_600, 3_200, 5_000, 5_000]);
+    expect(service.requestedPaths).toHaveLength(15);
+    expect(clock.sleeps.slice(0, 8)).toEqual([100, 200, 400, 800, 1_600, 3_200, 5_000, 5_000]);
   });
 
   it('does not retry a 404 response', async () => {
-    await using service = await localService({});
+    await using service = await startLocalService({});
     const { clock, http } = createFetcher();
 
     await expect(http.get(service.root)).rejects.toMatchObject({
@@ -62,7 +58,7 @@ describe('Fetcher', () => {
       message: 'Not found. HTTP status code: 404',
     });
 
-    expect([service.asked, clock.slept]).toEqual([['/'], []]);
+    expect([service.requestedPaths, clock.sleeps]).toEqual([['/'], []]);
   });
 
   it.each([
@@ -70,7 +66,7 @@ describe('Fetcher', () => {
     ['ftp://127.0.0.1/x', 'URL ftp://127.0.0.1/x does not have a valid HTTP scheme. Skipping.'],
     ['user-data', 'URL user-data does not have a valid HTTP scheme. Skipping.'],
   ])('rejects the URL %j without sending a request', async (url, message) => {
-    const { said: logLines, http } = createFetcher();
+    const { logLines, http } = createFetcher();
 
     await expect(http.get(url)).rejects.toMatchObject({ code: 'E_FETCH', message });
     expect(logLines).toEqual([]);
@@ -82,7 +78,7 @@ describe('Fetcher', () => {
     const { clock, http } = createFetcher();
     const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
 
-    const reason = http.whyNot(url, new AbortController().signal);
+    const reason = http.checkAvailability(url, new AbortController().signal);
     await once(server, 'request');
     await clock.advance(10_000);
 
@@ -93,10 +89,10 @@ describe('Fetcher', () => {
   });
 
   it("sends the URL's credentials to the server, but does not log the password", async () => {
-    await using service = await localService((_path, { headers }) =>
+    await using service = await startLocalService((_path, { headers }) =>
       headers.authorization === `Basic ${Buffer.from('me:secret').toString('base64')}` ? 'x' : 401,
     );
-    const { said: logLines, http } = createFetcher();
+    const { logLines, http } = createFetcher();
 
     await http.get(service.root.replace('//', '//me:secret@'));
 
@@ -126,19 +122,21 @@ describe('proxyFromEnvironment', () => {
     ['http://localhost:1/', undefined],
     ['http://[::1]/', undefined],
   ])('routes %s through the proxy %s', (url, proxy) => {
-    expect(proxyFrom(environment)(new URL(url))).toBe(proxy);
+    expect(proxyFromEnvironment(environment)(new URL(url))).toBe(proxy);
   });
 
   it('falls back to the lowercase variable if the uppercase one is empty', () => {
     const mixedCaseEnvironment = { HTTP_PROXY: '', http_proxy: 'http://b.example' };
 
-    expect(proxyFrom(mixedCaseEnvironment)(new URL('http://a.example/'))).toBe('http://b.example');
+    expect(proxyFromEnvironment(mixedCaseEnvironment)(new URL('http://a.example/'))).toBe(
+      'http://b.example',
+    );
   });
 
   it('uses no proxy if none is set or NO_PROXY is *', () => {
-    expect(proxyFrom({})(new URL('http://a.example/'))).toBeUndefined();
+    expect(proxyFromEnvironment({})(new URL('http://a.example/'))).toBeUndefined();
     expect(
-      proxyFrom({ ...environment, NO_PROXY: '*' })(new URL('http://a.example/')),
+      proxyFromEnvironment({ ...environment, NO_PROXY: '*' })(new URL('http://a.example/')),
     ).toBeUndefined();
   });
 });

@@ -3,9 +3,9 @@
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { configDriveSource } from '../../src/sources/config-drive.js';
-import { applyOn } from '../support/program.js';
-import { put, temporaryFolder } from '../support/temporary.js';
-import { localService } from '../support/servers.js';
+import { applyOnMachine } from '../support/program.js';
+import { writeFileIn, temporaryDir } from '../support/temporary.js';
+import { startLocalService } from '../support/servers.js';
 
 const userData =
   '#cloud-config\nwrite_files: [{path: /a, content: "$public_ipv4 $private_ipv4"}]\n';
@@ -20,7 +20,7 @@ describe('config drive', () => {
   };
 
   it('provides the hostname and SSH keys', async () => {
-    const { code, tree } = await applyOn(drive, '-from-configdrive=@');
+    const { code, tree } = await applyOnMachine(drive, '-from-configdrive=@');
 
     expect(code).toBe(0);
     expect(tree).toContain('/a 644\n ==');
@@ -29,13 +29,13 @@ describe('config drive', () => {
   });
 
   it('accepts an empty drive', async () => {
-    const { code, tree } = await applyOn({ 'openstack/other': '' }, '-from-configdrive=@');
+    const { code, tree } = await applyOnMachine({ 'openstack/other': '' }, '-from-configdrive=@');
 
     expect([code, tree]).toEqual([0, '']);
   });
 
   it('prefers the hostname in the user-data, and logs a warning', async () => {
-    const { stderr, tree } = await applyOn(
+    const { stderr, tree } = await applyOnMachine(
       { ...drive, 'openstack/latest/user_data': '#cloud-config\nhostname: own\n' },
       '-from-configdrive=@',
     );
@@ -48,13 +48,13 @@ describe('config drive', () => {
 });
 
 it('reads the network configuration from the config drive, but never from outside it', () => {
-  using dir = temporaryFolder();
+  using dir = temporaryDir();
   const drive = join(dir.path, 'drive');
-  put(dir.path, 'secret', 'secret');
-  put(drive, 'openstack/content/0000', 'auto eth0\n');
+  writeFileIn(dir.path, 'secret', 'secret');
+  writeFileIn(drive, 'openstack/content/0000', 'auto eth0\n');
   const readNetworkConfig = (path: string): unknown => {
     const text = JSON.stringify({ network_config: { content_path: path } });
-    put(drive, 'openstack/latest/meta_data.json', text);
+    writeFileIn(drive, 'openstack/latest/meta_data.json', text);
     const metadata = configDriveSource(drive).metadata?.();
     return metadata instanceof Promise ? undefined : metadata?.network;
   };
@@ -83,7 +83,7 @@ describe('Azure agent directory', () => {
       '<Endpoint name="b" loadBalancedPublicAddress="198.51.100.1:22" isPublic="true"></Endpoint>' +
       '<Endpoint name="c" loadBalancedPublicAddress="198.51.100.2:80" />';
 
-    const { code, tree } = await applyOn(
+    const { code, tree } = await applyOnMachine(
       { ...agentFiles, 'SharedConfig.xml': sharedConfigXml(endpoints) },
       '-from-waagent=@',
     );
@@ -93,11 +93,11 @@ describe('Azure agent directory', () => {
   });
 
   it('provides only user-data if SharedConfig.xml is missing', async () => {
-    expect((await applyOn(agentFiles, '-from-waagent=@')).tree).toContain('/a 644\n ');
+    expect((await applyOnMachine(agentFiles, '-from-waagent=@')).tree).toContain('/a 644\n ');
   });
 
   it('fails on malformed XML, and reports the line', async () => {
-    const { code, stderr } = await applyOn(
+    const { code, stderr } = await applyOnMachine(
       { ...agentFiles, 'SharedConfig.xml': '<SharedConfig>\n<Instances a>' },
       '-from-waagent=@',
     );
@@ -137,7 +137,7 @@ ${Object.entries(properties)
   };
 
   const applyGuest = (properties: Readonly<Record<string, string>>) =>
-    applyOn({ 'ovf-env.xml': ovfXml(properties) }, '-from-vmware-ovf-env=@/ovf-env.xml');
+    applyOnMachine({ 'ovf-env.xml': ovfXml(properties) }, '-from-vmware-ovf-env=@/ovf-env.xml');
 
   it("provides user-data, the hostname, and addresses according to each interface's role", async () => {
     const { code, tree } = await applyGuest(guestProperties);
@@ -159,7 +159,7 @@ ${Object.entries(properties)
   });
 
   it('fetches the user-data from coreos.config.url', async () => {
-    await using service = await localService({ '/u?a=1&b=2': userData });
+    await using service = await startLocalService({ '/u?a=1&b=2': userData });
     const url = `${service.root}u?a=1&amp;b=2`;
 
     const { code, tree } = await applyGuest({ 'coreos.config.url': url });
@@ -174,22 +174,22 @@ describe('kernel command line', () => {
     ['cloud-config-url=X', 1],
     ['root=/dev/sda cloud_config-url=/nothing cloud-config_url=X quiet', 1],
   ])('fetches the URL given in %s', async (line, requestCount) => {
-    await using service = await localService({ '/u': '#cloud-config\nhostname: net\n' });
+    await using service = await startLocalService({ '/u': '#cloud-config\nhostname: net\n' });
 
-    const { code, tree } = await applyOn(
+    const { code, tree } = await applyOnMachine(
       { 'proc/cmdline': `${line.replace('X', `${service.root}u`)}\n` },
       '-from-proc-cmdline',
     );
 
     expect(code).toBe(0);
-    expect(service.asked).toHaveLength(requestCount);
+    expect(service.requestedPaths).toHaveLength(requestCount);
     expect(tree).toContain('/etc/hostname 644\nnet\n');
   });
 
   it.each(['cloud-config-url', 'cloud-config-url=a cloud-config-url=', 'Cloud-Config-URL=a', ''])(
     'fails immediately if %j contains no URL',
     async (line) => {
-      const { code, stderr } = await applyOn({ 'proc/cmdline': line }, '-from-proc-cmdline');
+      const { code, stderr } = await applyOnMachine({ 'proc/cmdline': line }, '-from-proc-cmdline');
 
       expect(code).toBe(1);
       expect(stderr).toContain(

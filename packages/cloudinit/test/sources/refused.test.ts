@@ -1,8 +1,8 @@
 // Tests the sources that need special hardware or tools. If these are missing, the source says why,
 // and suggests an alternative.
 import { describe, expect, it } from 'vitest';
-import type { Finished } from '@corral/units';
-import { applyOn } from '../support/program.js';
+import type { ProgramResult } from '@corral/units';
+import { applyOnMachine } from '../support/program.js';
 
 /**
  * Runs the program on a machine with this DMI product name. `guestinfo` holds its guestinfo keys.
@@ -13,14 +13,14 @@ function applyOnProduct(
   flag: string,
   guestinfo?: Readonly<Record<string, string>>,
 ) {
-  const fakeResult = (line: string): Finished => {
+  const fakeResult = (line: string): ProgramResult => {
     const value = guestinfo?.[line.replace('vmware-rpctool info-get guestinfo.', '')];
     if (guestinfo === undefined) return { code: 127, output: 'spawn vmware-rpctool ENOENT' };
     return value === undefined
       ? { code: 1, output: 'No value found\n' }
       : { code: 0, output: `${value}\n` };
   };
-  return applyOn({ 'sys/class/dmi/id/product_name': `${product}\n` }, flag, fakeResult);
+  return applyOnMachine({ 'sys/class/dmi/id/product_name': `${product}\n` }, flag, fakeResult);
 }
 
 it.each([

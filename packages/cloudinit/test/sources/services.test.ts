@@ -2,21 +2,21 @@
 // a local server.
 import { describe, expect, it } from 'vitest';
 import { runProgram } from '../support/program.js';
-import { temporaryFolder, treeText } from '../support/temporary.js';
-import { localService } from '../support/servers.js';
-import type { Answer } from '../support/servers.js';
+import { temporaryDir, dumpTree } from '../support/temporary.js';
+import { startLocalService } from '../support/servers.js';
+import type { CannedResponse } from '../support/servers.js';
 
 const userData =
   '#cloud-config\nwrite_files:\n' +
   '  - {path: /a, content: "$public_ipv4 $private_ipv4 $public_ipv6 $private_ipv6"}\n';
 
 /** Runs the program with `flag` pointing at a local service that returns `responses`. */
-async function applyFromService(flag: string, responses: Readonly<Record<string, Answer>>) {
-  using dir = temporaryFolder();
-  await using service = await localService(responses);
+async function applyFromService(flag: string, responses: Readonly<Record<string, CannedResponse>>) {
+  using dir = temporaryDir();
+  await using service = await startLocalService(responses);
   const args = [`${flag}=${service.root}`, `-root=${dir.path}/root`];
   const result = await runProgram(args, { COREOS_PRIVATE_IPV4: '10.9.9.9' });
-  return { ...result, tree: treeText(dir.path), asked: service.asked };
+  return { ...result, tree: dumpTree(dir.path), requestedPaths: service.requestedPaths };
 }
 
 const ec2Path = (path: string): string => `/2009-04-04/${path}`;
@@ -33,12 +33,10 @@ const ec2Responses = {
 
 describe('EC2', () => {
   it("provides the machine's hostname, addresses and SSH keys", async () => {
-    const {
-      code,
-      stderr,
-      tree,
-      asked: requestedPaths,
-    } = await applyFromService('-from-ec2-metadata', ec2Responses);
+    const { code, stderr, tree, requestedPaths } = await applyFromService(
+      '-from-ec2-metadata',
+      ec2Responses,
+    );
 
     expect(code).toBe(0);
     expect(tree).toContain('== /root/a 644\n198.51.100.1 10.0.0.1  ');
@@ -84,7 +82,7 @@ describe('EC2', () => {
   });
 
   it('fetches no metadata with -validate', async () => {
-    await using service = await localService({
+    await using service = await startLocalService({
       ...ec2Responses,
       [ec2Path('user-data')]: '#!/bin/sh\n',
     });
@@ -92,12 +90,12 @@ describe('EC2', () => {
     const { code } = await runProgram(['-validate', `-from-ec2-metadata=${service.root}`]);
 
     expect(code).toBe(0);
-    expect(service.asked).toEqual([ec2Path(''), ec2Path('user-data')]);
+    expect(service.requestedPaths).toEqual([ec2Path(''), ec2Path('user-data')]);
   });
 });
 
 it('sends the Metadata-Flavor header that GCE requires', async () => {
-  using dir = temporaryFolder();
+  using dir = temporaryDir();
   const instancePath = '/computeMetadata/v1/instance/';
   const responses: Readonly<Record<string, string>> = {
     '/computeMetadata/v1/': 'instance/\nproject/\n',
@@ -106,7 +104,7 @@ it('sends the Metadata-Flavor header that GCE requires', async () => {
     [`${instancePath}network-interfaces/0/ip`]: '10.0.0.1',
     [`${instancePath}hostname`]: 'n1.c.project.internal',
   };
-  await using service = await localService((path, { headers }) =>
+  await using service = await startLocalService((path, { headers }) =>
     headers['metadata-flavor'] === 'Google' ? responses[path] : 403,
   );
 
@@ -114,8 +112,8 @@ it('sends the Metadata-Flavor header that GCE requires', async () => {
   const { code } = await runProgram(args);
 
   expect(code).toBe(0);
-  expect(treeText(dir.path)).toContain('/a 644\n198.51.100.1 10.0.0.1  ');
-  expect(treeText(dir.path)).toContain('/etc/hostname 644\nn1.c.project.internal\n');
+  expect(dumpTree(dir.path)).toContain('/a 644\n198.51.100.1 10.0.0.1  ');
+  expect(dumpTree(dir.path)).toContain('/etc/hostname 644\nn1.c.project.internal\n');
 });
 
 const droplet = {

@@ -1,7 +1,7 @@
 // Tests the XML parser on the syntax that Azure and VMware use, and on malformed input.
 import { randomPrng, seededPrng } from '@corral/kit';
 import { expect, it } from 'vitest';
-import { elementsAt, parseXml } from '../../src/sources/xml.js';
+import { findElements, parseXml } from '../../src/sources/xml.js';
 
 it('handles namespace prefixes, entities, comments, CDATA and both quote styles', () => {
   const root = parseXml(
@@ -9,7 +9,7 @@ it('handles namespace prefixes, entities, comments, CDATA and both quote styles'
       `<n:b x='"' n:y = "&lt;&amp;&#65;&#x42;&nope;" /></n:a>\n`,
   );
 
-  const [element, ...rest] = elementsAt(root, 'b');
+  const [element, ...rest] = findElements(root, 'b');
 
   expect(rest).toEqual([]);
   expect(Object.fromEntries(element?.attributes ?? [])).toEqual({ x: '"', y: '<&AB&nope;' });

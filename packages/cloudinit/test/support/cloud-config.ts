@@ -6,12 +6,12 @@ import type { UserData } from '../../src/check/parse.js';
 import type { Addresses } from '../../src/read/substitute.js';
 
 /** Throws if the text cannot be parsed as a cloud-config. The caller checks any findings. */
-export function readBody(body: string): Extract<UserData, { kind: 'cloud-config' }> {
+export function parseBody(body: string): Extract<UserData, { kind: 'cloud-config' }> {
   const data = parseUserData(`#cloud-config\n${body}`);
   if (data.kind !== 'cloud-config') throw new Error(JSON.stringify(data));
   return data;
 }
 
 export function planBody(body: string, addresses: Addresses = {}): Step[] {
-  return planCloudConfig(readBody(body).config, addresses);
+  return planCloudConfig(parseBody(body).config, addresses);
 }

@@ -2,10 +2,10 @@
 // a manual clock.
 import { join } from 'node:path';
 import { ManualClock } from '@corral/kit/testing';
-import type { Finished, Run } from '@corral/units';
+import type { ProgramResult, ProgramRunner } from '@corral/units';
 import { runCloudinit } from '../../src/program/run.js';
 import type { Machine } from '../../src/sources/source.js';
-import { put, temporaryFolder, treeText } from './temporary.js';
+import { writeFileIn, temporaryDir, dumpTree } from './temporary.js';
 
 export type Result = {
   readonly code: number | null;
@@ -14,11 +14,11 @@ export type Result = {
 };
 
 /** A clock whose `sleep` advances the time immediately. */
-export class QuickClock extends ManualClock {
-  readonly slept: number[] = [];
+export class AutoAdvanceClock extends ManualClock {
+  readonly sleeps: number[] = [];
 
   override async sleep(delayMs: number, options?: { signal?: AbortSignal }): Promise<void> {
-    this.slept.push(delayMs);
+    this.sleeps.push(delayMs);
     await Promise.all([super.sleep(delayMs, options), this.advance(delayMs)]);
   }
 }
@@ -27,23 +27,23 @@ export class QuickClock extends ManualClock {
  * Returns a machine that records commands instead of running them. Each succeeds unless
  * `fakeResult` returns a result for it.
  */
-export function machineAt(
+export function fakeMachine(
   root: string,
-  fakeResult: (commandLine: string) => Finished | undefined = () => undefined,
-): Machine & { readonly clock: QuickClock; readonly ran: readonly string[] } {
+  fakeResult: (commandLine: string) => ProgramResult | undefined = () => undefined,
+): Machine & { readonly clock: AutoAdvanceClock; readonly commands: readonly string[] } {
   const commands: string[] = [];
-  const run: Run = (program, args) => {
+  const run: ProgramRunner = (program, args) => {
     const commandLine = [program, ...args].join(' ');
     commands.push(commandLine);
     return Promise.resolve(fakeResult(commandLine) ?? { code: 0, output: '' });
   };
-  return { root, clock: new QuickClock(), run, ran: commands, githubApi: 'none:' };
+  return { root, clock: new AutoAdvanceClock(), run, commands, githubApi: 'none:' };
 }
 
 export async function runProgram(
   args: readonly string[],
   environment: Readonly<Record<string, string>> = {},
-  machine: Machine = machineAt('/nonexistent'),
+  machine: Machine = fakeMachine('/nonexistent'),
 ): Promise<Result> {
   let [stdout, stderr] = ['', ''];
   const io = {
@@ -61,17 +61,17 @@ export async function runProgram(
  * Runs the program with -root on a fake machine that contains `files`. In `flag` and in stderr, `@`
  * stands for the machine's root directory.
  */
-export async function applyOn(
+export async function applyOnMachine(
   files: Readonly<Record<string, string>>,
   flag: string,
-  fakeResult?: (commandLine: string) => Finished | undefined,
+  fakeResult?: (commandLine: string) => ProgramResult | undefined,
 ): Promise<Result & { readonly tree: string }> {
-  using dir = temporaryFolder();
+  using dir = temporaryDir();
   const machineRoot = join(dir.path, 'machine');
-  for (const [path, text] of Object.entries(files)) put(machineRoot, path, text);
+  for (const [path, text] of Object.entries(files)) writeFileIn(machineRoot, path, text);
   const root = join(dir.path, 'root');
   const args = [flag.replace('@', machineRoot), `-root=${root}`];
-  const result = await runProgram(args, {}, machineAt(machineRoot, fakeResult));
-  const tree = result.code === 0 ? treeText(root) : '';
+  const result = await runProgram(args, {}, fakeMachine(machineRoot, fakeResult));
+  const tree = result.code === 0 ? dumpTree(root) : '';
   return { ...result, tree, stderr: result.stderr.replaceAll(machineRoot, '@') };
 }

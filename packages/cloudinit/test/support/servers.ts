@@ -5,21 +5,21 @@ import type { IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 
 /** A response body, or a status code with no body. */
-export type Answer = string | Buffer | number;
+export type CannedResponse = string | Buffer | number;
 
 export type LocalService = {
   /** The base URL, with a trailing slash. */
   readonly root: string;
   /** The requested paths, in order. */
-  readonly asked: readonly string[];
+  readonly requestedPaths: readonly string[];
   [Symbol.asyncDispose](): Promise<void>;
 };
 
 /** Responds with 404 to unknown paths. */
-export async function localService(
+export async function startLocalService(
   responses:
-    | Readonly<Record<string, Answer>>
-    | ((path: string, request: IncomingMessage) => Answer | undefined),
+    | Readonly<Record<string, CannedResponse>>
+    | ((path: string, request: IncomingMessage) => CannedResponse | undefined),
 ): Promise<LocalService> {
   const requestedPaths: string[] = [];
   const server = createServer((request, response) => {
@@ -35,7 +35,7 @@ export async function localService(
   const { port } = server.address() as AddressInfo;
   return {
     root: `http://127.0.0.1:${port}/`,
-    asked: requestedPaths,
+    requestedPaths,
     async [Symbol.asyncDispose]() {
       server.closeAllConnections();
       server.close();

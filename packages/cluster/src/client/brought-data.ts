@@ -4,7 +4,7 @@ import { chmodSync, cpSync, readdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { ClusterError, errorMessage, silentLogger, systemClock } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
-import type { BroughtData, EtcdDataErrorCode } from '@corral/kv-raft/data';
+import type { ImportedData, EtcdDataErrorCode } from '@corral/kv-raft/data';
 import type { ClusterState } from '../model/home/state.js';
 import { specOf, upCommand } from '../model/make-plan/up-command.js';
 import type { Progress } from '../model/make-plan/up-options.js';
@@ -29,9 +29,9 @@ const remedies: Readonly<Record<EtcdDataErrorCode, readonly Remedy[]>> = {
 
 export class Brought {
   readonly #path: string;
-  readonly #data: BroughtData;
+  readonly #data: ImportedData;
 
-  private constructor(path: string, data: BroughtData) {
+  private constructor(path: string, data: ImportedData) {
     this.#path = path;
     this.#data = data;
   }
@@ -44,9 +44,9 @@ export class Brought {
     if (from === undefined) return undefined;
     const begun = systemClock.now();
     onProgress({ kind: 'step', name: 'data', state: 'started' });
-    const { EtcdDataError, bringData } = await import('@corral/kv-raft/data');
+    const { EtcdDataError, importData } = await import('@corral/kv-raft/data');
     const tools = { clock: systemClock, logger: silentLogger, pid: process.pid };
-    const data = await bringData(from, tools).catch((error: unknown) => {
+    const data = await importData(from, tools).catch((error: unknown) => {
       if (!(error instanceof EtcdDataError)) throw error;
       const { found } = error.details;
       const names = Array.isArray(found) ? found.map((one): Remedy => `--from ${String(one)}`) : [];

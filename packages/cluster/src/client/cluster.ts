@@ -6,8 +6,8 @@ import type { Etcd3Client } from '@corral/etcd-client/v3';
 import { Timeline, Waits, Workload } from '@corral/trials';
 import { client } from '@corral/trials/faults';
 import type { FaultRecord, FaultSpec, WorkloadOptions } from '@corral/trials';
-import { ClusterError, backoff, isCode, systemClock } from '@corral/kit';
-import { lackOfNode } from '@corral/kit/needed-node';
+import { ClusterError, backoff, hasErrorCode, systemClock } from '@corral/kit';
+import { checkNodeVersion } from '@corral/kit/needed-node';
 import type { ExportedCluster } from '@corral/export';
 import type { Ends, NodeAccess } from '../nodes/access/access.js';
 import { Brought, layFolders, requireFirstMembers } from './brought-data.js';
@@ -62,7 +62,7 @@ import { upCommand } from '../model/make-plan/up-command.js';
 import type { Progress, UpOptions } from '../model/make-plan/up-options.js';
 
 // An old Node cannot run a keeper, and takes one that runs for gone.
-const lack = lackOfNode();
+const lack = checkNodeVersion();
 if (lack !== undefined) throw new ClusterError('E_UNSUPPORTED_SYSTEM', lack);
 
 export class Cluster extends FaultShorthands {
@@ -145,7 +145,7 @@ export class Cluster extends FaultShorthands {
         return { cluster: await Cluster.up(options), was: 'absent' };
       } catch (error) {
         // Another command may have made it meanwhile.
-        if (!isCode(error, 'E_CLUSTER_EXISTS') || !isThere()) throw error;
+        if (!hasErrorCode(error, 'E_CLUSTER_EXISTS') || !isThere()) throw error;
       }
     }
     const running = await cluster.isRunning();
@@ -234,7 +234,7 @@ export class Cluster extends FaultShorthands {
         await this.#keeper.boot(onProgress, signal, true);
         return;
       } catch (error) {
-        if (!isCode(error, 'E_KEEPER_GONE')) throw error;
+        if (!hasErrorCode(error, 'E_KEEPER_GONE')) throw error;
         await this.#keeper.gone();
       }
     }

@@ -1,6 +1,6 @@
 // How the face of a cluster reaches the process that holds it: questions, a boot with its progress, and
 // waiting for the end of that process.
-import { isCode, poll, systemClock } from '@corral/kit';
+import { hasErrorCode, poll, systemClock } from '@corral/kit';
 import type { Progress } from '../model/make-plan/up-options.js';
 import { endLimitMs } from '../model/runtime/end-node.js';
 import type { ClusterProvider } from '../model/runtime/provider.js';
@@ -40,7 +40,7 @@ export class KeeperLink {
     try {
       return await this.call(call, words, options);
     } catch (error) {
-      if (!isCode(error, 'E_KEEPER_GONE') || !this.#state.exists) throw error;
+      if (!hasErrorCode(error, 'E_KEEPER_GONE') || !this.#state.exists) throw error;
       await this.gone();
       return (await this.holds()) ? this.call(call, words, options) : undefined;
     }
@@ -64,7 +64,7 @@ export class KeeperLink {
     try {
       await this.call('shutdown', { remove: true, orderly: false });
     } catch (error) {
-      if (!isCode(error, 'E_KEEPER_GONE')) throw error;
+      if (!hasErrorCode(error, 'E_KEEPER_GONE')) throw error;
     }
     await this.gone();
   }
@@ -104,7 +104,7 @@ export async function isEnding(state: ClusterState): Promise<boolean> {
   try {
     return await askKeeper(state, 'undoing', {});
   } catch (error) {
-    if (isCode(error, 'E_KEEPER_GONE')) return true;
+    if (hasErrorCode(error, 'E_KEEPER_GONE')) return true;
     throw error;
   }
 }

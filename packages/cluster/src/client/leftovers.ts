@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { findEngine } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
 import { isAlive } from '@corral/kit';
-import { listAbandoned, removeTemporary } from '@corral/kit/temporary';
+import { listAbandonedTempDirs, removeTempDir } from '@corral/kit/temporary';
 import { clusterFilter, keyOf } from '../nodes/docker/engine/labels.js';
 import type { ClusterKey } from '../nodes/docker/engine/labels.js';
 import { engineVariables } from '../model/plan/cluster-plan.js';
@@ -61,7 +61,7 @@ export async function collectGarbage(
     removed.push(state);
   }
   onEngine += await sweepNobodys(home, environment, dryRun);
-  const folders = listAbandoned(environment);
+  const folders = listAbandonedTempDirs(environment);
   const others = folders.reduce((sum, folder) => sum + runningIn(folder).length, 0);
   if (!dryRun) {
     killLeftovers(leftovers);
@@ -96,7 +96,7 @@ async function endWork(folder: string): Promise<void> {
     }
   }
   killLeftovers(runningIn(folder));
-  await removeTemporary(folder);
+  await removeTempDir(folder);
 }
 
 /** Containers have a plan before they have a boot behind them; of processes a boot leaves folders. */

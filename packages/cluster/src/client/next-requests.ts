@@ -1,5 +1,5 @@
 // The next requests of programs that reach the stores at their doors: the keeper lets them fail.
-import { isCode, systemClock } from '@corral/kit';
+import { hasErrorCode, systemClock } from '@corral/kit';
 import { NextFailures } from '../keeper/controller/next-failures.js';
 import type { FailureOrder, NextFailure } from '../model/runtime/request-failures.js';
 import { WaitingFailures } from '../nodes/doors/waiting-failures.js';
@@ -18,7 +18,7 @@ export class NextRequests {
     try {
       await this.#keeper.call('watchRequests', {});
     } catch (error) {
-      if (!isCode(error, 'E_FAULT_UNAVAILABLE')) throw error;
+      if (!hasErrorCode(error, 'E_FAULT_UNAVAILABLE')) throw error;
     }
   }
 

@@ -1,5 +1,5 @@
 // The error for a cluster that is not there, with those that were probably meant.
-import { ClusterError, typingMistakes } from '@corral/kit';
+import { ClusterError, editDistance } from '@corral/kit';
 import { namePattern } from '../model/make-plan/check-spec.js';
 import { roles } from '../model/status/targets.js';
 import { listClusters, readPlans } from '../model/home/state.js';
@@ -38,5 +38,5 @@ export function unknownCluster(home: string, name: string): ClusterError {
 /** In a short name every letter counts, and names with other numbers are those of other clusters. */
 function isMistyped(name: string, known: string): boolean {
   const [wrong, right] = [name, known].map((one) => one.replaceAll(/\d/g, ''));
-  return name.length > 2 && wrong !== right && typingMistakes(name, known) === 1;
+  return name.length > 2 && wrong !== right && editDistance(name, known) === 1;
 }

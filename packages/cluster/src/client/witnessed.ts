@@ -1,5 +1,5 @@
 // Addresses at which single requests of a program can fail. The witness behind them is loaded when a test asks for it.
-import { ClusterError, milliseconds, systemClock } from '@corral/kit';
+import { ClusterError, toMilliseconds, systemClock } from '@corral/kit';
 import type { Duration } from '@corral/kit';
 import type { FailureKind as KindOf, Seen, Witness } from '@corral/witness';
 
@@ -70,7 +70,7 @@ export class Witnessed {
     const { came } = (await this.#witness).failNext(request, kind, count);
     return {
       async hit({ within = 15_000 } = {}) {
-        const timeoutMs = milliseconds(within);
+        const timeoutMs = toMilliseconds(within);
         const over = new AbortController();
         const isLate = systemClock.sleep(timeoutMs, { signal: over.signal }).then(() => undefined);
         const seen = await Promise.race([came, isLate]).finally(() => over.abort());

@@ -7,7 +7,7 @@ import {
   CallError,
   ClusterError,
   UnprovenError,
-  callMax,
+  callLengthMax,
   describeLimit,
   errorMessage,
   sendCall,
@@ -58,8 +58,8 @@ export async function callKeeper(
   options: CallOptions = {},
 ): Promise<unknown> {
   // The keeper would close the connection, which looks as if it were not running.
-  if (JSON.stringify({ method, params }).length + secretLengthMax > callMax) {
-    const limit = describeLimit(callMax);
+  if (JSON.stringify({ method, params }).length + secretLengthMax > callLengthMax) {
+    const limit = describeLimit(callLengthMax);
     const message = `the "${method}" request to the cluster daemon is larger than the limit of ${limit}`;
     throw new ClusterError('E_FAILED', message);
   }

@@ -2,7 +2,7 @@
 import { ClusterError as OwnError } from '@corral/kit';
 import type { ClusterErrorCode, CodedErrorOptions } from '@corral/kit';
 
-export { exitCodes, isCode } from '@corral/kit';
+export { exitCodes, hasErrorCode } from '@corral/kit';
 export type { ClusterErrorCode } from '@corral/kit';
 
 export interface ClusterError
@@ -16,3 +16,9 @@ export const ClusterError = OwnError as new (
   message: string,
   options?: CodedErrorOptions & { readonly remedies?: readonly string[] },
 ) => ClusterError;
+
+// Deprecated aliases for names that earlier releases exported.
+export {
+  /** @deprecated Use `hasErrorCode`. */
+  hasErrorCode as isCode,
+} from '@corral/kit';

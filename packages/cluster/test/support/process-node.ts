@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { poll, systemClock } from '@corral/kit';
-import { RecordingLog, ownNumber } from '@corral/kit/testing';
+import { RecordingLog, uniqueProcessNumber } from '@corral/kit/testing';
 import { onTestFinished } from 'vitest';
 import type { ClusterPlan, NodePlan } from '../../src/model/plan/cluster-plan.js';
 import { findInstallation } from '../../src/model/programs/installation.js';
@@ -35,7 +35,7 @@ export type Before = {
 export type StartNode = typeof startNode;
 
 /** Stores of several test files run at a time, each at an address of its own. */
-const network = `127.9.${1 + (await ownNumber())}.`;
+const network = `127.9.${1 + (await uniqueProcessNumber())}.`;
 
 /** `units`: the lines of [Service] by name, or the text of a unit by a name with a type; all are started. */
 export async function startNode(

@@ -3,7 +3,7 @@ import { request as httpRequest } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { pipeline } from 'node:stream';
 import type { FailureOrder } from '@corral/cluster';
-import { schemaless } from '@corral/kit';
+import { noSchemaController } from '@corral/kit';
 import fastify from 'fastify';
 import type { FastifyInstance } from 'fastify';
 import { failNextRoutes } from './fail-next.js';
@@ -21,7 +21,7 @@ export async function startFailNextFront(options: {
   const page = new URL(options.page);
   const token = page.pathname.replaceAll('/', '');
   const settings = {
-    schemaController: schemaless,
+    schemaController: noSchemaController,
     forceCloseConnections: true,
     bodyLimit: bodyBytesMax,
   };

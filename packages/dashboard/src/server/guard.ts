@@ -1,7 +1,7 @@
 // Lets in those who know the token, and no page of another origin. Any page that a browser shows may send
 // requests to this machine, so a POST must come from our own page or from no page at all.
 import { createHash, timingSafeEqual } from 'node:crypto';
-import { refusalOfVisit } from '@corral/kit';
+import { checkHostAndOrigin } from '@corral/kit';
 import { commonHeaders } from '@corral/validator';
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { refuse, refuseRequest } from './refusals.js';
@@ -20,7 +20,7 @@ export function guard(
   app.addHook('onRequest', async (request, reply) => {
     reply.headers(commonHeaders);
     const names = hasAnyName ? [request.hostname] : [];
-    const foreign = refusalOfVisit(request.headers, names, cure) ?? foreignWrite(request);
+    const foreign = checkHostAndOrigin(request.headers, names, cure) ?? foreignWrite(request);
     if (foreign !== undefined) {
       await refuseRequest(reply, 403, foreign);
       return;

@@ -2,7 +2,7 @@
 // (Prometheus documentation, exposition formats, text version 0.0.4)
 import type { NodeStatus } from '@corral/cluster';
 import { lastIdOf } from '@corral/cluster/words';
-import { Durations, doublingBounds, renderFamily } from '@corral/kit';
+import { DurationHistogram, exponentialBuckets, renderFamily } from '@corral/kit';
 import type { FastifyInstance } from 'fastify';
 import type { Source } from './source.js';
 
@@ -45,7 +45,10 @@ async function figuresOf({
 /** How long nobody led, for each change of the leader that the keeper remembers. */
 class Failovers {
   readonly #source: Source;
-  readonly #durations = new Durations(doublingBounds(0.01, 12), 'corral_failover_seconds');
+  readonly #durations = new DurationHistogram(
+    exponentialBuckets(0.01, 12),
+    'corral_failover_seconds',
+  );
   #last = 0;
 
   constructor(source: Source) {

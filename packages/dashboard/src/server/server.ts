@@ -1,6 +1,6 @@
 // The page, the HTTP API behind it and the validator as one server, below the token of the cluster.
 import type { AddressInfo } from 'node:net';
-import { bracketed, schemaless, systemClock } from '@corral/kit';
+import { bracketHost, noSchemaController, systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import { pagePolicy, validatorRoutes } from '@corral/validator';
 import fastify from 'fastify';
@@ -47,7 +47,7 @@ export async function startDashboard(
   await app.listen({ host, port });
   const { port: listening } = app.server.address() as AddressInfo;
   return {
-    url: `http://${bracketed(host)}:${listening}/${token}/`,
+    url: `http://${bracketHost(host)}:${listening}/${token}/`,
     close: () => app.close(),
   };
 }
@@ -59,7 +59,7 @@ export function dashboardServer(
 ): FastifyInstance {
   const { source, token, clock = systemClock, environment = {} } = options;
   const app = fastify({
-    schemaController: schemaless,
+    schemaController: noSchemaController,
     forceCloseConnections: true,
     bodyLimit: bodyBytesMax,
     exposeHeadRoutes: false,

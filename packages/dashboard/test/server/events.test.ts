@@ -1,7 +1,7 @@
 // The stream of news: what a reader gets, how it goes on after a pause, and what a slow one costs.
 import type { ClusterNews } from '@corral/cluster';
 import { poll, systemClock } from '@corral/kit';
-import { ManualClock, ask } from '@corral/kit/testing';
+import { ManualClock, rawFetch } from '@corral/kit/testing';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { startDashboard } from '../../src/index.js';
 import type { RunningDashboard } from '../../src/index.js';
@@ -59,7 +59,7 @@ it.each([
 });
 
 it('refuses what is not the number of an event', async () => {
-  const { status, body } = await ask(`${url}?after=first`);
+  const { status, body } = await rawFetch(`${url}?after=first`);
 
   expect(status).toBe(400);
   expect(JSON.parse(body)).toMatchObject({ id: 'E_USAGE' });

@@ -1,5 +1,5 @@
 // The paths by which a test lets the next request of its program fail.
-import { ask } from '@corral/kit/testing';
+import { rawFetch } from '@corral/kit/testing';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { startDashboard } from '../../src/index.js';
 import type { RunningDashboard } from '../../src/index.js';
@@ -22,7 +22,7 @@ async function call(
   sent?: object,
 ): Promise<readonly [number, unknown]> {
   const asked = { method, headers, ...(sent && { body: JSON.stringify(sent) }) };
-  const { status, body } = await ask(`${server.url}api/v1/fail-next${rest}`, asked);
+  const { status, body } = await rawFetch(`${server.url}api/v1/fail-next${rest}`, asked);
   return [status, JSON.parse(body)];
 }
 
@@ -63,7 +63,7 @@ it('a body above the limit is rejected with the limit, at both addresses of the 
   onTestFinished(() => front.close());
   const post = async (url: string, length: number): Promise<unknown> => {
     const body = '{}'.padEnd(length);
-    const response = await ask(`${url}api/v1/fail-next`, { method: 'POST', headers, body });
+    const response = await rawFetch(`${url}api/v1/fail-next`, { method: 'POST', headers, body });
     return [response.status, JSON.parse(response.body)];
   };
 

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { startDashboard } from '../../src/index.js';
 import type { RunningDashboard } from '../../src/index.js';
-import { ask } from '@corral/kit/testing';
+import { rawFetch } from '@corral/kit/testing';
 import { FakeSource } from '../support/fake-source.js';
 
 const source = new FakeSource();
@@ -22,7 +22,7 @@ describe('the token', () => {
   it.each(['/', '/secre/', '/secret2/api/v1/status', '/api/v1/status', '//secret/', '/%73ecret/'])(
     'is wrong in %s',
     async (path) => {
-      const { status, body } = await ask(`${origin()}${path}`);
+      const { status, body } = await rawFetch(`${origin()}${path}`);
 
       expect(status).toBe(404);
       expect(JSON.parse(body)).toMatchObject({ id: 'E_USAGE', remedies: ['corral open'] });
@@ -30,7 +30,9 @@ describe('the token', () => {
   );
 
   it('that is missing in a browser is explained to a person', async () => {
-    const { status, headers, body } = await ask(origin(), { headers: { accept: 'text/html' } });
+    const { status, headers, body } = await rawFetch(origin(), {
+      headers: { accept: 'text/html' },
+    });
 
     expect(status).toBe(404);
     expect(headers['content-type']).toMatch(/^text\/plain/);
@@ -38,7 +40,7 @@ describe('the token', () => {
   });
 
   it('may lack the slash behind it', async () => {
-    const { status, headers } = await ask(`${origin()}/secret`);
+    const { status, headers } = await rawFetch(`${origin()}/secret`);
 
     expect(status).toBe(308);
     expect(headers.location).toBe('/secret/');
@@ -54,14 +56,14 @@ describe('a request', () => {
     ['for a name that is not ours', { host: 'evil.example', origin: 'http://evil.example' }],
   ])('%s breaks nothing', async (_which, headers) => {
     const options = { method: 'POST', headers: { ...json, ...headers }, body: kill };
-    const { status } = await ask(`${server.url}api/v1/faults`, options);
+    const { status } = await rawFetch(`${server.url}api/v1/faults`, options);
 
     expect(status).toBe(403);
     expect(await source.faults()).toEqual([]);
   });
 
   it('for a name that is not ours reads nothing', async () => {
-    const { status, body } = await ask(`${server.url}api/v1/status`, {
+    const { status, body } = await rawFetch(`${server.url}api/v1/status`, {
       headers: { host: 'evil.example' },
     });
 
@@ -74,12 +76,12 @@ describe('a request', () => {
     const container = await startDashboard({ source, token: 'secret', hasAnyName: true });
     const headers = { host: 'etcd.test:8080' };
 
-    const known = await ask(`${container.url}api/v1/status`, { headers });
-    const foreign = await ask(`${container.url}api/v1/status`, {
+    const known = await rawFetch(`${container.url}api/v1/status`, { headers });
+    const foreign = await rawFetch(`${container.url}api/v1/status`, {
       headers: { ...headers, origin: 'http://evil.example' },
     });
-    const validator = await ask(`${container.url}cloud-config/`, { headers });
-    const lost = await ask(`${new URL(container.url).origin}/wrong/`, { headers });
+    const validator = await rawFetch(`${container.url}cloud-config/`, { headers });
+    const lost = await rawFetch(`${new URL(container.url).origin}/wrong/`, { headers });
     await container.close();
 
     expect([known.status, foreign.status, validator.status]).toEqual([200, 403, 200]);
@@ -93,7 +95,7 @@ describe('a request', () => {
     ['broken JSON', json, '{', 400],
     ['more than 2 MiB', json, `"${'x'.repeat(2 * 1024 * 1024)}"`, 413],
   ])('with %s is refused', async (_what, headers, body, expected) => {
-    const answer = await ask(`${server.url}api/v1/faults`, { method: 'POST', headers, body });
+    const answer = await rawFetch(`${server.url}api/v1/faults`, { method: 'POST', headers, body });
 
     expect(answer.status).toBe(expected);
     expect(JSON.parse(answer.body)).toMatchObject({ id: 'E_USAGE' });
@@ -106,7 +108,7 @@ describe('a request', () => {
       origin: `http://127.0.0.1:${port()}`,
       'sec-fetch-site': 'same-origin',
     };
-    const { status } = await ask(`${server.url}api/v1/heal`, {
+    const { status } = await rawFetch(`${server.url}api/v1/heal`, {
       method: 'POST',
       headers,
       body: '{}',
@@ -117,7 +119,7 @@ describe('a request', () => {
 });
 
 it('the page may load nothing from elsewhere, and shows the validator', async () => {
-  const { headers, body } = await ask(server.url);
+  const { headers, body } = await rawFetch(server.url);
   const policy = String(headers['content-security-policy']);
 
   expect(body).toContain('<title>Corral</title>');
@@ -125,5 +127,5 @@ it('the page may load nothing from elsewhere, and shows the validator', async ()
   expect(policy).toContain("frame-src 'self'");
   expect(policy).not.toContain('unsafe');
   expect(headers['referrer-policy']).toBe('no-referrer');
-  expect((await ask(`${server.url}cloud-config/`)).body).toContain('cloud-config');
+  expect((await rawFetch(`${server.url}cloud-config/`)).body).toContain('cloud-config');
 });

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { startDashboard } from '../../src/index.js';
 import { mergeMetrics } from '../../src/server/metrics.js';
-import { ask } from '@corral/kit/testing';
+import { rawFetch } from '@corral/kit/testing';
 import { FakeSource } from '../support/fake-source.js';
 import { addStore } from '../support/fake-store.js';
 
@@ -51,8 +51,8 @@ it('tells of nodes that are up, of failovers, and what each running member tells
     await store.close();
   });
   await source.inject({ kind: 'kill', node: 'n1' });
-  await ask(`${server.url}metrics`);
-  const { headers, body } = await ask(`${server.url}metrics`);
+  await rawFetch(`${server.url}metrics`);
+  const { headers, body } = await rawFetch(`${server.url}metrics`);
   const lines = body.split('\n');
 
   expect(headers['content-type']).toBe('text/plain; version=0.0.4; charset=utf-8');
@@ -76,7 +76,7 @@ it('counts a failover whose cause began before it, and got its number after it',
   const cause = { ...source.told[0]!, id: election.id + 1 };
   source.told.splice(0, Infinity, cause, election);
 
-  const { body } = await ask(`${server.url}metrics`);
+  const { body } = await rawFetch(`${server.url}metrics`);
 
   expect(body.split('\n')).toContain('corral_failover_seconds_count 1');
 });

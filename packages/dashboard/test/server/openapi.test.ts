@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { startDashboard } from '../../src/index.js';
 import type { RunningDashboard } from '../../src/index.js';
 import { dashboardServer } from '../../src/server/server.js';
-import { ask } from '@corral/kit/testing';
+import { rawFetch } from '@corral/kit/testing';
 import { FakeSource } from '../support/fake-source.js';
 import { addStore } from '../support/fake-store.js';
 
@@ -32,7 +32,7 @@ let described: Described;
 beforeAll(async () => {
   store = await addStore(source);
   server = await startDashboard({ source, token: 'secret' });
-  described = JSON.parse((await ask(`${server.url}api/v1/openapi.json`)).body) as Described;
+  described = JSON.parse((await rawFetch(`${server.url}api/v1/openapi.json`)).body) as Described;
 });
 afterAll(async () => {
   await server.close();
@@ -79,7 +79,7 @@ it('says what answers look like', async () => {
     expect(isRight, `${name}: ${checker.errorsText()}`).toBe(true);
   };
   const get = async (path: string): Promise<unknown> =>
-    JSON.parse((await ask(`${server.url}api/v1/${path}`)).body);
+    JSON.parse((await rawFetch(`${server.url}api/v1/${path}`)).body);
 
   check('Standing', await get('status'));
   check('FleetStatus', await get('fleet'));

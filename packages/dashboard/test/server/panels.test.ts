@@ -1,6 +1,6 @@
 // Keys, logs, units, locks and the discovery token, with a real store behind a fake cluster.
 import { poll, randomPrng, systemClock } from '@corral/kit';
-import { ask, refusingUrl } from '@corral/kit/testing';
+import { rawFetch, refusingUrl } from '@corral/kit/testing';
 import { RebootLock } from '@corral/locksmith';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { startDashboard } from '../../src/index.js';
@@ -24,17 +24,18 @@ afterAll(async () => {
 });
 
 const api = (path: string) => `${server.url}api/v1/${path}`;
-const jsonOf = async (path: string): Promise<unknown> => JSON.parse((await ask(api(path))).body);
+const jsonOf = async (path: string): Promise<unknown> =>
+  JSON.parse((await rawFetch(api(path))).body);
 
 describe('keys', () => {
   it('are written and read as at a member, with its status and headers', async () => {
-    const put = await ask(api('keys/a%20b/c?prevExist=false'), {
+    const put = await rawFetch(api('keys/a%20b/c?prevExist=false'), {
       method: 'PUT',
       headers: form,
       body: 'value=one%26two&ttl=100',
     });
-    const got = await ask(api('keys/a%20b/c'));
-    const missing = await ask(api('keys/none'));
+    const got = await rawFetch(api('keys/a%20b/c'));
+    const missing = await rawFetch(api('keys/none'));
 
     expect(put.status).toBe(201);
     expect(JSON.parse(got.body)).toMatchObject({ node: { key: '/a b/c', value: 'one&two' } });
@@ -49,7 +50,7 @@ describe('keys', () => {
     const watched = await fetch(api('keys/watched?wait=true'), { signal: gone.signal });
     expect(watched.headers.get('x-etcd-index')).toMatch(/^\d+$/);
 
-    await ask(api('keys/watched'), { method: 'PUT', headers: form, body: 'value=seen' });
+    await rawFetch(api('keys/watched'), { method: 'PUT', headers: form, body: 'value=seen' });
 
     expect(await watched.json()).toMatchObject({ action: 'set', node: { value: 'seen' } });
   });
@@ -57,7 +58,7 @@ describe('keys', () => {
   it('are watched no longer than their reader is there', async () => {
     const watchers = async (): Promise<string | undefined> =>
       /^etcd_store_watchers\{node="n1"\} (\d+)$/m.exec(
-        (await ask(`${server.url}metrics`)).body,
+        (await rawFetch(`${server.url}metrics`)).body,
       )?.[1];
     const until = (count: string) =>
       poll(async () => ((await watchers()) === count ? true : undefined), {
@@ -77,7 +78,7 @@ describe('keys', () => {
 
   it('of other paths are not reached', async () => {
     const path = '/secret/api/v1/keys/%2e./../v2/members';
-    const { status } = await ask(api('keys'), { path });
+    const { status } = await rawFetch(api('keys'), { path });
 
     expect(status).toBe(404);
   });
@@ -131,7 +132,7 @@ describe('logs', () => {
     ['unit=a&unit=b', 400, 'E_USAGE'],
     ['unit=../n2/etcd2', 400, 'E_USAGE'],
   ])('are refused for %s', async (query, status, id) => {
-    const answer = await ask(api(`logs?${query}`));
+    const answer = await rawFetch(api(`logs?${query}`));
 
     expect(answer.status).toBe(status);
     expect(JSON.parse(answer.body)).toMatchObject({ id });
@@ -199,7 +200,7 @@ it('without a store that answers, keys and locks say so', async () => {
   none.useStore(await refusingUrl());
   const other = await startDashboard({ source: none, token: 'secret' });
   const answers = await Promise.all(
-    ['keys/a', 'locks'].map((path) => ask(`${other.url}api/v1/${path}`)),
+    ['keys/a', 'locks'].map((path) => rawFetch(`${other.url}api/v1/${path}`)),
   );
   await other.close();
 

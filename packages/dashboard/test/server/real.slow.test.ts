@@ -7,7 +7,7 @@ import type { ClusterEvent, ClusterNews } from '@corral/cluster';
 import { poll, systemClock } from '@corral/kit';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { Discovery, Standing } from '../../src/index.js';
-import { ask } from '@corral/kit/testing';
+import { rawFetch } from '@corral/kit/testing';
 import { readEvents } from '../support/read-events.js';
 
 let home: string;
@@ -32,12 +32,12 @@ afterAll(async () => {
 });
 
 const standing = async (): Promise<Standing> =>
-  JSON.parse((await ask(`${url}api/v1/status`)).body) as Standing;
+  JSON.parse((await rawFetch(`${url}api/v1/status`)).body) as Standing;
 
 async function post(path: string, order: unknown): Promise<unknown> {
   const headers = { 'content-type': 'application/json' };
   const body = JSON.stringify(order);
-  const answer = await ask(`${url}api/v1/${path}`, { method: 'POST', headers, body });
+  const answer = await rawFetch(`${url}api/v1/${path}`, { method: 'POST', headers, body });
   expect(answer.status, answer.body).toBe(200);
   return JSON.parse(answer.body);
 }
@@ -60,7 +60,7 @@ async function eventsUntil(
 
 it('a leader is killed and healed over HTTP, and a reader that was away misses nothing', async () => {
   const form = { 'content-type': 'application/x-www-form-urlencoded' };
-  const put = await ask(`${url}api/v1/keys/kept`, {
+  const put = await rawFetch(`${url}api/v1/keys/kept`, {
     method: 'PUT',
     headers: form,
     body: 'value=1',
@@ -90,12 +90,12 @@ it('a leader is killed and healed over HTTP, and a reader that was away misses n
   const told = [...first, ...second].map(({ id }) => id);
   expect(all.map(({ id }) => id).slice(0, told.length)).toEqual(told);
 
-  const got = await ask(`${url}api/v1/keys/kept`);
+  const got = await rawFetch(`${url}api/v1/keys/kept`);
   expect(JSON.parse(got.body)).toMatchObject({ node: { value: '1' } });
 });
 
 it('the figures of all members are in one place, and the failover with them', async () => {
-  const { body } = await ask(`${url}metrics`);
+  const { body } = await rawFetch(`${url}metrics`);
 
   for (const name of ['n1', 'n2', 'n3']) {
     expect(body).toContain(`corral_node_up{node="${name}",role="central"} 1\n`);
@@ -107,7 +107,7 @@ it('the figures of all members are in one place, and the failover with them', as
 it('the log of a member and the seats of the discovery token can be read', async () => {
   const lines: unknown[] = [];
   for await (const { data } of readEvents(`${url}api/v1/logs?node=n1`)) lines.push(data);
-  const { body } = await ask(`${url}api/v1/discovery`);
+  const { body } = await rawFetch(`${url}api/v1/discovery`);
 
   expect(lines.length).toBeGreaterThan(10);
   expect(lines[0]).toMatchObject({ node: 'n1', text: expect.any(String) as unknown });
@@ -117,7 +117,7 @@ it('the log of a member and the seats of the discovery token can be read', async
 
 it('a page of another origin breaks nothing', async () => {
   const before = await cluster.faults();
-  const { status } = await ask(`${url}api/v1/faults`, {
+  const { status } = await rawFetch(`${url}api/v1/faults`, {
     method: 'POST',
     headers: { 'content-type': 'application/json', origin: 'http://127.0.0.2' },
     body: JSON.stringify({ spec: { kind: 'kill', node: 'n1' } }),

@@ -7,27 +7,27 @@ import type { AddressInfo, Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { randomPrng, silentLogger, systemClock } from '@corral/kit';
-import { ask as askUrl } from '@corral/kit/testing';
-import type { Answer } from '@corral/kit/testing';
+import { rawFetch as askUrl } from '@corral/kit/testing';
+import type { RawResponse } from '@corral/kit/testing';
 import { onTestFinished } from 'vitest';
 import { startDiscoveryService } from '../../src/server.js';
 import type { DiscoveryServiceOptions, RunningDiscoveryService } from '../../src/server.js';
 
 type RegisterCleanup = (cleanup: () => void | Promise<void>) => void;
 
-export function tempDir(onCleanup: RegisterCleanup = onTestFinished): string {
+export function makeTestDir(onCleanup: RegisterCleanup = onTestFinished): string {
   const dir = mkdtempSync(join(tmpdir(), 'corral-discovery-'));
   onCleanup(() => rmSync(dir, { recursive: true, force: true, maxRetries: 3 }));
   return dir;
 }
 
-export async function service(
+export async function startService(
   options: Partial<DiscoveryServiceOptions> = {},
   onCleanup: RegisterCleanup = onTestFinished,
 ): Promise<RunningDiscoveryService> {
   const running = await startDiscoveryService({
     listen: { host: '127.0.0.1', port: 0 },
-    dataDir: options.dataDir ?? join(tempDir(onCleanup), 'data'),
+    dataDir: options.dataDir ?? join(makeTestDir(onCleanup), 'data'),
     tokens: [],
     strict: false,
     clock: systemClock,
@@ -46,7 +46,7 @@ export async function service(
 export type FakeStore = { readonly url: string; readonly sockets: ReadonlySet<Socket> };
 
 /** Starts a fake store whose behavior the test defines. */
-export async function fakeStore(handle: RequestListener): Promise<FakeStore> {
+export async function startFakeStore(handle: RequestListener): Promise<FakeStore> {
   const server = createServer(handle);
   const sockets = new Set<Socket>();
   server.on('connection', (socket) => {
@@ -65,35 +65,40 @@ export async function fakeStore(handle: RequestListener): Promise<FakeStore> {
 }
 
 /** Sends a request with `path` verbatim, without normalizing dot segments. */
-export function ask(
+export function sendRequest(
   url: string,
   path: string,
   options: { method?: string; headers?: Record<string, string>; body?: string } = {},
-): Promise<Answer> {
+): Promise<RawResponse> {
   const formHeaders = { 'Content-Type': 'application/x-www-form-urlencoded' };
   const headers = { ...(options.body === undefined ? {} : formHeaders), ...options.headers };
   return askUrl(url, { ...options, path, headers });
 }
 
 /** Resolves as soon as the response head arrives. */
-export async function open(url: string, path: string): Promise<IncomingMessage> {
+export async function openRequest(url: string, path: string): Promise<IncomingMessage> {
   const clientRequest = request(`${url}${path}`, { agent: false }).end();
   const [response] = (await once(clientRequest, 'response')) as [IncomingMessage];
   return response;
 }
 
-export const register = (url: string, token: string, id: string, value: string): Promise<Answer> =>
-  ask(url, `/${token}/${id}?prevExist=false`, {
+export const register = (
+  url: string,
+  token: string,
+  id: string,
+  value: string,
+): Promise<RawResponse> =>
+  sendRequest(url, `/${token}/${id}?prevExist=false`, {
     method: 'PUT',
     body: `value=${encodeURIComponent(value)}`,
   });
 
 /** Creates a token, and returns it without the base URL. */
-export async function newToken(url: string, size = 3): Promise<string> {
-  const { body } = await ask(url, `/new?size=${size}`);
+export async function createToken(url: string, size = 3): Promise<string> {
+  const { body } = await sendRequest(url, `/new?size=${size}`);
   return body.slice(body.lastIndexOf('/') + 1);
 }
 
-export async function until(condition: () => boolean): Promise<void> {
+export async function waitUntil(condition: () => boolean): Promise<void> {
   while (!condition()) await systemClock.sleep(2);
 }

@@ -11,7 +11,7 @@ import type { Accounts, Change, Grant, Outcome } from './accounts.js';
 import {
   commandVariable,
   gatewayWarning,
-  launcherOf,
+  createLauncher,
   v2Warnings,
   v3Warnings,
 } from './open-keys.js';
@@ -40,7 +40,7 @@ export class BothAccounts implements Disposable {
       primaryApi === 'v2' ? [this.#v2, this.#v3] : [this.#v3, this.#v2];
     this.#stderr = stderr;
     const command = environment[commandVariable];
-    this.#launcher = command === undefined ? undefined : launcherOf(command);
+    this.#launcher = command === undefined ? undefined : createLauncher(command);
   }
 
   /**
@@ -70,7 +70,7 @@ export class BothAccounts implements Disposable {
       }
       if (!hasOther || !primary.isStateConflict(error)) throw error;
       // v2 rejects the whole request if any part of it is redundant, and scripts rely on that.
-      if (primary === this.#v2 && (await this.#v2.hasPartOf(change))) throw error;
+      if (primary === this.#v2 && (await this.#v2.isPartlyGranted(change))) throw error;
       conflict = { error };
     }
     const outcomes = new Map<Accounts, Outcome>();
@@ -118,7 +118,7 @@ export class BothAccounts implements Disposable {
   }
 
   /** Warns if the other API's auth status differs from `isEnabled`, the status in the primary API. */
-  async compareSwitch(isEnabled: boolean): Promise<void> {
+  async warnIfAuthStatusDiffers(isEnabled: boolean): Promise<void> {
     const other = await this.#readOther((api) => api.isEnabled());
     if (other === undefined || other === isEnabled) return;
     this.#warn(`authentication is ${other ? 'enabled' : 'disabled'} in the ${this.#other.api} API`);
@@ -163,7 +163,7 @@ export class BothAccounts implements Disposable {
    */
   async #remainingChange(change: Change): Promise<Change> {
     const isV3PermissionChange = change.kind === 'set permission' && this.#primary === this.#v3;
-    return isV3PermissionChange ? this.#v3.keepingHeld(change) : change;
+    return isV3PermissionChange ? this.#v3.preserveRemainingGrants(change) : change;
   }
 
   /** `guest` is undefined when the server lacks the v2 API. */

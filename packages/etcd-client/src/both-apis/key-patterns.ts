@@ -1,5 +1,5 @@
 // Converts the keys of a permission between a v3 range and a v2 pattern such as "/app/*".
-import { bytesOf, textOf } from '../command-line/bytes.js';
+import { toByteString, fromByteString } from '../command-line/bytes.js';
 import { endOfPrefix } from '../v3/bytes.js';
 
 /** Both fields are byte strings, with one character per byte. */
@@ -11,25 +11,27 @@ export const openEnd = '\0';
  * Returns undefined for a range that is neither a single key nor a prefix. Every v2 key starts with
  * a slash, so a missing slash is added, as `etcdctl set` does.
  */
-export function patternOf({ key, rangeEnd }: KeyRange): string | undefined {
+export function rangeToPattern({ key, rangeEnd }: KeyRange): string | undefined {
   if (rangeEnd === openEnd && (key === openEnd || key === '')) return '/*';
   const text = Buffer.from(key, 'latin1').toString();
   // JSON can only carry valid UTF-8.
-  if (key === openEnd || bytesOf(text) !== key) return undefined;
+  if (key === openEnd || toByteString(text) !== key) return undefined;
   const path = text.startsWith('/') ? text : `/${text}`;
   if (rangeEnd === '') return path.endsWith('*') ? undefined : path;
   return rangeEnd === endOfPrefix(key) ? `${path}*` : undefined;
 }
 
-export function rangeOfPattern(pattern: string): KeyRange {
-  if (!pattern.endsWith('*')) return { key: bytesOf(pattern), rangeEnd: '' };
-  const key = bytesOf(pattern.slice(0, -1));
+export function patternToRange(pattern: string): KeyRange {
+  if (!pattern.endsWith('*')) return { key: toByteString(pattern), rangeEnd: '' };
+  const key = toByteString(pattern.slice(0, -1));
   return { key, rangeEnd: endOfPrefix(key) };
 }
 
 /** Formats a range the way the v3 `role get` prints it. */
-export function rangeText({ key, rangeEnd }: KeyRange): string {
-  if (rangeEnd === '') return textOf(key);
+export function formatRange({ key, rangeEnd }: KeyRange): string {
+  if (rangeEnd === '') return fromByteString(key);
   const prefix = key !== '' && endOfPrefix(key) === rangeEnd ? ` (prefix ${key})` : '';
-  return textOf(`[${key}, ${rangeEnd === openEnd ? '<open ended>' : `${rangeEnd})`}${prefix}`);
+  return fromByteString(
+    `[${key}, ${rangeEnd === openEnd ? '<open ended>' : `${rangeEnd})`}${prefix}`,
+  );
 }

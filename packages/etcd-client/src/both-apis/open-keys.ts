@@ -1,6 +1,6 @@
 // The warnings that `auth enable` prints about keys that remain accessible without a password.
 import { failures } from '@corral/etcd3';
-import { shellWord } from '@corral/kit';
+import { shellQuote } from '@corral/kit';
 import type { Permissions } from '../auth.js';
 import type { CallOptions } from '../client.js';
 import { errorText } from '../command-line/error-text.js';
@@ -9,14 +9,14 @@ import { isEtcd3Failure } from '../v3/errors.js';
 import type { Etcd3Client } from '../v3/etcd3-client.js';
 import { guestName } from './accounts.js';
 import type { Accounts } from './accounts.js';
-import { isUnserved, statusOf } from './served.js';
+import { isApiMissingError, httpStatusOf } from './served.js';
 
 type Api = Accounts['api'];
 
 /** Returns the command prefix that runs etcdctl with the given API, for use in suggested commands. */
 export type Launcher = (api: Api) => string;
 
-export function launcherOf(etcdctl: string): Launcher {
+export function createLauncher(etcdctl: string): Launcher {
   return (api) => `ETCDCTL_API=${api.slice(1)} ${etcdctl}`;
 }
 
@@ -26,7 +26,7 @@ export function launcherOf(etcdctl: string): Launcher {
  */
 export const commandVariable = 'CORRAL_ETCDCTL_COMMAND';
 
-const defaultLauncher = launcherOf('etcdctl');
+const defaultLauncher = createLauncher('etcdctl');
 
 export const gatewayWarning =
   "v3 keys may remain unprotected: the server's JSON gateway is disabled, so the v3 API " +
@@ -43,7 +43,7 @@ export async function guestPermissions(
   try {
     return (await auth.role(guestName, callOptions)).permissions;
   } catch (error) {
-    if (statusOf(error) !== 404) throw error;
+    if (httpStatusOf(error) !== 404) throw error;
     // Enabling authentication creates the guest role with access to all keys.
     return (await auth.isEnabled(callOptions)) ? noKeys : allKeys;
   }
@@ -62,7 +62,7 @@ export function v2Warnings(
   const guestGrants = groupByPattern(guest ?? allKeys);
   const revokeCommands = guestGrants.map(
     ({ pattern, accesses }) =>
-      `${asRoot} role revoke guest --path ${shellWord(pattern)} --${accesses.join('')}`,
+      `${asRoot} role revoke guest --path ${shellQuote(pattern)} --${accesses.join('')}`,
   );
   if (disabledReason !== undefined) {
     const commands = [...enableAuthCommands('v2', launcher), ...revokeCommands];
@@ -106,7 +106,7 @@ export async function openKeyWarnings(
   clients: { readonly v2: EtcdClient; readonly v3: Etcd3Client | undefined },
   etcdctl: string,
 ): Promise<readonly string[]> {
-  const launcher = launcherOf(etcdctl);
+  const launcher = createLauncher(etcdctl);
   const disabledReason = 'ETCDCTL_API is set';
   const checkV2 = async (): Promise<readonly string[]> => {
     if (await clients.v2.auth.isEnabled()) return v2Warnings(undefined, undefined, launcher);
@@ -133,7 +133,7 @@ export async function openKeyWarnings(
  * unprotected keys, and needs no warning.
  */
 function uncheckedWarnings(api: Api, error: unknown): readonly string[] {
-  if (isUnserved(error) || statusOf(error) === 404) return [];
+  if (isApiMissingError(error) || httpStatusOf(error) === 404) return [];
   if (isEtcd3Failure(error, failures.emptyUserName)) return [];
   return [`${api} keys may remain unprotected: could not check that API: ${errorText(error)}`];
 }
@@ -160,3 +160,9 @@ function formatAdvice(problem: string, commands: readonly string[]): string {
 function formatProtectCommands(commands: readonly string[]): string {
   return ['To protect them:', ...commands].join('\n  ');
 }
+
+// Deprecated aliases for names that earlier releases exported.
+export {
+  /** @deprecated Use `createLauncher`. */
+  createLauncher as launcherOf,
+};

@@ -24,7 +24,7 @@ export async function reportsV3(options: EtcdClientOptions, signal: AbortSignal)
 }
 
 /** Whether a call failed because the server lacks its API, or the JSON gateway of the v3 API. */
-export function isUnserved(error: unknown): boolean {
+export function isApiMissingError(error: unknown): boolean {
   if (error instanceof Etcd3ApiError) return error.status === grpcUnimplemented;
   if (!(error instanceof ClientError)) return false;
   const attempts = (error.details['attempts'] ?? []) as readonly Attempt[];
@@ -32,6 +32,6 @@ export function isUnserved(error: unknown): boolean {
 }
 
 /** Returns the HTTP status with which the v2 API rejected a request. */
-export function statusOf(error: unknown): unknown {
+export function httpStatusOf(error: unknown): unknown {
   return error instanceof ClientError ? error.details['status'] : undefined;
 }

@@ -7,7 +7,7 @@ import { changed, guestName, rootName, skipped, unchanged, unlessMissing } from 
 import type { Accounts, Change, Grant, Outcome } from './accounts.js';
 import type { PermissionChange, RolesChange } from './accounts.js';
 import { guestPermissions } from './open-keys.js';
-import { isUnserved, statusOf } from './served.js';
+import { isApiMissingError, httpStatusOf } from './served.js';
 
 const accesses = ['read', 'write'] as const;
 
@@ -26,7 +26,7 @@ export class V2Accounts implements Accounts {
       await this.isEnabled();
       return true;
     } catch (error) {
-      if (isUnserved(error) || statusOf(error) === 404) return false;
+      if (isApiMissingError(error) || httpStatusOf(error) === 404) return false;
       throw error;
     }
   }
@@ -42,7 +42,7 @@ export class V2Accounts implements Accounts {
   }
 
   isStateConflict(error: unknown): boolean {
-    const status = statusOf(error);
+    const status = httpStatusOf(error);
     if (status === 400) return error instanceof Error && error.message.includes('not updated');
     return status === 404 || status === 409;
   }
@@ -105,7 +105,7 @@ export class V2Accounts implements Accounts {
   }
 
   /** Whether some, but not all, of the roles or access types in `change` are already granted. */
-  async hasPartOf(change: Change): Promise<boolean> {
+  async isPartlyGranted(change: Change): Promise<boolean> {
     let isGrantedByPart: readonly boolean[] = [];
     if ('roles' in change) {
       const roles = (await unlessMissing(this, this.rolesOf(change.user))) ?? [];

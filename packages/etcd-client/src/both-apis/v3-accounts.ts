@@ -6,8 +6,8 @@ import { isEtcd3Failure } from '../v3/errors.js';
 import { changed, guestName, rootName, skipped, unchanged, unlessMissing } from './accounts.js';
 import type { Accounts, Change, Grant, Outcome } from './accounts.js';
 import type { PermissionChange, RolesChange } from './accounts.js';
-import { patternOf, rangeOfPattern, rangeText } from './key-patterns.js';
-import { isUnserved, reportsV3 } from './served.js';
+import { rangeToPattern, patternToRange, formatRange } from './key-patterns.js';
+import { isApiMissingError, reportsV3 } from './served.js';
 
 const permTypes = { read: 0, write: 1, readWrite: 2 } as const;
 
@@ -52,7 +52,7 @@ export class V3Accounts implements Accounts {
     if (!(await reportsV3(this.#options, this.#callOptions.signal))) return false;
     this.lacksGateway = await this.#caller
       .call('status', {}, this.#callOptions)
-      .then(() => false, isUnserved);
+      .then(() => false, isApiMissingError);
     return !this.lacksGateway;
   }
 
@@ -114,7 +114,7 @@ export class V3Accounts implements Accounts {
     try {
       return (await this.#caller.call('authStatus', {}, this.#callOptions)).enabled;
     } catch (error) {
-      if (!isUnserved(error)) throw error;
+      if (!isApiMissingError(error)) throw error;
     }
     // etcd 3.4 has no AuthStatus call. The error that it returns for a login with an empty name
     // reveals the status.
@@ -143,13 +143,17 @@ export class V3Accounts implements Accounts {
     const { perm } = await this.#caller.call('roleGet', { role }, this.#callOptions);
     return perm.flatMap((permission) =>
       (['read', 'write'] as const)
-        .filter((access) => allows(permission.permType, access))
-        .map((access) => ({ access, text: rangeText(permission), pattern: patternOf(permission) })),
+        .filter((access) => allowsAccess(permission.permType, access))
+        .map((access) => ({
+          access,
+          text: formatRange(permission),
+          pattern: rangeToPattern(permission),
+        })),
     );
   }
 
   /** Returns `change` without any revocation of an access that another range with the same pattern still grants. */
-  async keepingHeld(change: PermissionChange): Promise<PermissionChange> {
+  async preserveRemainingGrants(change: PermissionChange): Promise<PermissionChange> {
     const grants = (await unlessMissing(this, this.grantsOf(change.role))) ?? [];
     const resolveAccess = (access: Grant['access']): boolean | undefined => {
       const isGranted = grants.some(
@@ -192,20 +196,20 @@ export class V3Accounts implements Accounts {
     const roleInfo = await unlessMissing(this, caller.call('roleGet', { role }, callOptions));
     const isGrant = requested.read === true || requested.write === true;
     if (roleInfo === undefined) return isGrant ? skipped(`it has no role ${role}`) : unchanged;
-    const exactRange = rangeOfPattern(pattern);
+    const exactRange = patternToRange(pattern);
     // "app/" and "/app/" map to the same pattern. A revoke must cover both ranges, but a grant must
     // not widen the other one.
     const matching = roleInfo.perm.filter((permission) =>
       isGrant
         ? permission.key === exactRange.key && permission.rangeEnd === exactRange.rangeEnd
-        : patternOf(permission) === pattern,
+        : rangeToPattern(permission) === pattern,
     );
     const ranges = matching.length > 0 ? matching : [{ ...exactRange, permType: undefined }];
     let outcome = unchanged;
     for (const { key, rangeEnd, permType: oldPermType } of ranges) {
       const permType = toPermType(
-        requested.read ?? allows(oldPermType, 'read'),
-        requested.write ?? allows(oldPermType, 'write'),
+        requested.read ?? allowsAccess(oldPermType, 'read'),
+        requested.write ?? allowsAccess(oldPermType, 'write'),
       );
       if (permType === oldPermType) continue;
       await (permType === undefined
@@ -225,7 +229,7 @@ export class V3Accounts implements Accounts {
   }
 }
 
-export function allows(permType: number | undefined, access: Grant['access']): boolean {
+export function allowsAccess(permType: number | undefined, access: Grant['access']): boolean {
   return permType === permTypes.readWrite || permType === permTypes[access];
 }
 

@@ -1,11 +1,11 @@
 // Converts between command-line text and the byte strings (one character per byte) that v3 messages
 // use.
-import { rawText, rawTextBytes } from '@corral/kit';
+import { decodeRawText, encodeRawText } from '@corral/kit';
 
-export function bytesOf(text: string): string {
-  return rawTextBytes(text).toString('latin1');
+export function toByteString(text: string): string {
+  return encodeRawText(text).toString('latin1');
 }
 
-export function textOf(bytes: string): string {
-  return rawText(Buffer.from(bytes, 'latin1'));
+export function fromByteString(bytes: string): string {
+  return decodeRawText(Buffer.from(bytes, 'latin1'));
 }

@@ -1,13 +1,13 @@
 // Connection helpers shared by the v2 and v3 etcdctl: SRV discovery and the parsing of "user:password".
 import { resolveSrv } from 'node:dns/promises';
-import { bracketed, errorMessage, systemErrorCode } from '@corral/kit';
+import { bracketHost, errorMessage, systemErrorCode } from '@corral/kit';
 import type { Io } from './io.js';
 
 /**
  * Looks up client URLs in the SRV records of `domain`. `service` is an optional suffix of the SRV
  * service name. Rejects if both lookups (TLS and plain) fail.
  */
-export async function discover(
+export async function discoverEndpoints(
   domain: string,
   resolve: NonNullable<Io['resolveSrv']> = resolveSrv,
   service = '',
@@ -23,7 +23,7 @@ export async function discover(
     try {
       for (const { name: target, port } of await resolve(srvName)) {
         const host = target.replace(/\.$/, '');
-        endpoints.push(`${scheme}://${bracketed(host)}:${port}`);
+        endpoints.push(`${scheme}://${bracketHost(host)}:${port}`);
       }
     } catch (error) {
       const isNotFound = ['ENOTFOUND', 'ENODATA'].includes(systemErrorCode(error) ?? '');

@@ -19,13 +19,13 @@ export function errorText(error: unknown): string {
  * Lists why each endpoint did not accept the request, or nothing if `errorText` already gives the
  * reason for all of them. The original etcdctl does not print these reasons.
  */
-export function reasonsOf(error: unknown): readonly string[] {
+export function formatEndpointErrors(error: unknown): readonly string[] {
   const reasons = attemptsOf(error).map(({ endpoint, cause }) => {
-    return { endpoint, why: extractMessage(errorMessage(cause)) };
+    return { endpoint, reason: extractMessage(errorMessage(cause)) };
   });
   const summary = errorText(error);
-  if (reasons.every(({ why: reason }) => reason === summary)) return [];
-  return reasons.map(({ endpoint, why: reason }) => `${endpoint}: ${reason}`);
+  if (reasons.every(({ reason }) => reason === summary)) return [];
+  return reasons.map(({ endpoint, reason }) => `${endpoint}: ${reason}`);
 }
 
 function attemptsOf(error: unknown): readonly Attempt[] {

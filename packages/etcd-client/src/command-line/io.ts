@@ -20,7 +20,7 @@ export type Io = {
   readonly readPassword: (prompt: string) => Promise<string>;
   readonly environment: Readonly<Record<string, string | undefined>>;
   /** True if ETCDCTL_API is unset, so a command may use both APIs. */
-  readonly isFree?: boolean;
+  readonly mayUseBothApis?: boolean;
   /** Resolves the SRV records of a name. Defaults to the system's DNS resolver. */
   readonly resolveSrv?: (
     name: string,

@@ -2,36 +2,42 @@
 import { spawn } from 'node:child_process';
 import { constants } from 'node:os';
 import { dirname } from 'node:path';
-import { errorMessage, hasRawBytes, ownWords, rawTextBytes, startableWords } from '@corral/kit';
+import {
+  errorMessage,
+  hasRawBytes,
+  readRawArgs,
+  encodeRawText,
+  toSpawnableArgs,
+} from '@corral/kit';
 import type { Io, ProgramOptions } from './io.js';
-import { foundProgram } from './store-program.js';
+import { resolveProgram } from './store-program.js';
 
 export type ProcessIo = Pick<Io, 'stdout' | 'stderr' | 'runProgram'> & {
   /**
    * Returns the command-line arguments. If they cannot be recovered exactly, prints an error
    * followed by `advice` and returns undefined.
    */
-  readonly givenWords: (advice: string) => readonly string[] | undefined;
+  readonly readArgs: (advice: string) => readonly string[] | undefined;
 };
 
-export function ownProcess({
+export function createProcessIo({
   argv: [, scriptPath = ''],
   env,
 }: Pick<NodeJS.Process, 'argv' | 'env'>): ProcessIo {
-  const stderr = (text: string): void => void process.stderr.write(rawTextBytes(text));
+  const stderr = (text: string): void => void process.stderr.write(encodeRawText(text));
   return {
     stdout: (text) =>
-      void process.stdout.write(typeof text === 'string' ? rawTextBytes(text) : text),
+      void process.stdout.write(typeof text === 'string' ? encodeRawText(text) : text),
     stderr,
     runProgram(argv, options) {
       const [name = '', ...rest] = argv;
       // In the store's image, the entry script is not in the same directory as the programs.
-      const command = foundProgram(name, dirname(scriptPath), import.meta.dirname);
+      const command = resolveProgram(name, dirname(scriptPath), import.meta.dirname);
       return runProgram([...command, ...rest], env, options);
     },
-    givenWords(advice) {
+    readArgs(advice) {
       try {
-        return ownWords();
+        return readRawArgs();
       } catch (error) {
         stderr(`Error: ${errorMessage(error)}. ${advice}\n`);
         return undefined;
@@ -50,7 +56,7 @@ function runProgram(
   const rawVariables = Object.entries(variables).filter(([, value]) => hasRawBytes(value));
   const envPrefix =
     rawVariables.length === 0 ? [] : ['env', ...rawVariables.map((variable) => variable.join('='))];
-  const [program = '', ...args] = startableWords([...envPrefix, ...argv]);
+  const [program = '', ...args] = toSpawnableArgs([...envPrefix, ...argv]);
   return new Promise((resolve, reject) => {
     const child = spawn(program, args, {
       stdio: ['ignore', 'inherit', 'inherit'],
@@ -65,7 +71,7 @@ function runProgram(
 }
 
 /** Terminates the process with the signal's default action, so that the parent sees which signal ended it. */
-export function endBy(signal: NodeJS.Signals): void {
+export function exitBySignal(signal: NodeJS.Signals): void {
   process.removeAllListeners(signal);
   process.kill(process.pid, signal);
 }

@@ -1,9 +1,9 @@
 // Reads standard input, which is a pipe or a terminal. All of a command's reads share one reader,
 // so no input that was typed ahead is lost. A terminal keeps its line editing.
 import { spawnSync } from 'node:child_process';
-import { describeLimit, rawText } from '@corral/kit';
+import { describeLimit, decodeRawText } from '@corral/kit';
 import { inputBytesMax } from './io.js';
-import { endBy } from './own-process.js';
+import { exitBySignal } from './own-process.js';
 
 export class StandardInput {
   #chunks: AsyncIterator<Buffer> | undefined;
@@ -12,7 +12,7 @@ export class StandardInput {
   #isEchoOff = false;
 
   /** Reads all remaining input. On a terminal, Ctrl-D ends the input. */
-  async whole(): Promise<string> {
+  async readAll(): Promise<string> {
     const chunks: Buffer[] = [Buffer.from(this.#buffered, 'latin1')];
     let size = this.#buffered.length;
     this.#buffered = '';
@@ -25,7 +25,7 @@ export class StandardInput {
       if (size > inputBytesMax) throw tooLargeError('standard input');
       chunks.push(chunk);
     }
-    return rawText(Buffer.concat(chunks));
+    return decodeRawText(Buffer.concat(chunks));
   }
 
   /**
@@ -37,17 +37,17 @@ export class StandardInput {
   }
 
   /** Reads the next line without its newline, or the remaining input if no newline follows. */
-  async line(): Promise<string> {
+  async readLine(): Promise<string> {
     await this.#waitForLine();
-    return rawText(Buffer.from(this.#takeLine(), 'latin1'));
+    return decodeRawText(Buffer.from(this.#takeLine(), 'latin1'));
   }
 
   /** Reads a line without echoing it, and trims surrounding whitespace. */
-  async password(prompt: string): Promise<string> {
+  async readPassword(prompt: string): Promise<string> {
     this.#setEchoOff(true);
     process.stdout.write(prompt);
     try {
-      return (await this.line()).trim();
+      return (await this.readLine()).trim();
     } finally {
       this.#setEchoOff(false);
       process.stdout.write('\n');
@@ -87,7 +87,7 @@ export class StandardInput {
     const onSignal = (signal: NodeJS.Signals): void => {
       if (this.#isEchoOff) process.stdout.write('\n');
       this.#setEchoOff(false);
-      endBy(signal);
+      exitBySignal(signal);
     };
     const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
     for (const signal of signals) process.on(signal, onSignal);

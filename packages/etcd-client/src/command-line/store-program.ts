@@ -8,7 +8,7 @@ import { errorMessage } from '@corral/kit';
 export const storeProgram = 'etcd2';
 
 /** Formats the error for a store executable that cannot be started. `task` is a verb phrase such as "back up". */
-export function notStarted(task: string, error: unknown): string {
+export function formatStartError(task: string, error: unknown): string {
   const reason = `this requires the program ${storeProgram}, which cannot be started: ${errorMessage(error)}`;
   return `cannot ${task}: ${reason}. Put ${storeProgram} on PATH`;
 }
@@ -18,7 +18,7 @@ export function notStarted(task: string, error: unknown): string {
  * either under its name or as the `.mjs` file that the npm package and the images contain. Other
  * programs, and a store installed elsewhere, are left to the PATH lookup.
  */
-export function foundProgram(
+export function resolveProgram(
   name: string,
   ...dirs: readonly string[]
 ): readonly [string, ...string[]] {

@@ -5,7 +5,7 @@ import type { Permissions } from '../auth.js';
 import type { Change } from '../both-apis/accounts.js';
 import type { BothAccounts } from '../both-apis/both-accounts.js';
 import { unavailableText } from './unavailable.js';
-import { EtcdctlExit, otherApiOptions, refuseWords, serverWords } from './context.js';
+import { EtcdctlExit, otherApiOptions, rejectArgs, formatServerError } from './context.js';
 import type { CommandContext } from './context.js';
 import { splitUser } from '../command-line/connection.js';
 
@@ -14,7 +14,8 @@ type AuthContext = CommandContext & { readonly both: BothAccounts | undefined };
 
 export async function runAuth(baseContext: CommandContext): Promise<number> {
   const { command } = baseContext.parsed;
-  using both = baseContext.isFree === true ? await openBothAccounts(baseContext) : undefined;
+  using both =
+    baseContext.mayUseBothApis === true ? await openBothAccounts(baseContext) : undefined;
   const context = { ...baseContext, both };
   try {
     if (command.startsWith('user ')) await runUser(context, command.slice('user '.length));
@@ -26,7 +27,7 @@ export async function runAuth(baseContext: CommandContext): Promise<number> {
     if (error.code === 'E_NO_ENDPOINT') {
       throw new EtcdctlExit(1, unavailableText(error).replace(/^Error: {2}/, ''));
     }
-    throw new EtcdctlExit(1, serverWords(error));
+    throw new EtcdctlExit(1, formatServerError(error));
   }
 }
 
@@ -41,19 +42,20 @@ function apply({ both }: AuthContext, change: Change, request: () => Promise<voi
 }
 
 async function runEnableOrDisable(context: AuthContext): Promise<void> {
-  const { client, parsed, stdout, limits } = context;
-  refuseWords(parsed);
+  const { client, parsed, stdout, callOptions } = context;
+  rejectArgs(parsed);
   const kind = parsed.command === 'auth enable' ? 'enable' : 'disable';
-  await apply(context, { kind }, () => client.auth[kind](limits()));
+  await apply(context, { kind }, () => client.auth[kind](callOptions()));
   stdout(`Authentication ${kind === 'enable' ? 'Enabled' : 'Disabled'}\n`);
 }
 
 async function runUser(context: AuthContext, command: string): Promise<void> {
-  const { both, client, parsed, stdout, limits } = context;
+  const { both, client, parsed, stdout, callOptions } = context;
   const { auth } = client;
   if (command === 'list') {
-    refuseWords(parsed);
-    const names = (await both?.users()) ?? (await auth.users(limits())).map(({ name }) => name);
+    rejectArgs(parsed);
+    const names =
+      (await both?.users()) ?? (await auth.users(callOptions())).map(({ name }) => name);
     for (const name of names) stdout(`${name}\n`);
     return;
   }
@@ -62,7 +64,7 @@ async function runUser(context: AuthContext, command: string): Promise<void> {
     const roles = parseRolesFlag(context);
     const user = requireSingleArg(context, usageMessage);
     await apply(context, { kind: `${command} roles`, user, roles }, () =>
-      auth[`${command}Roles`](user, roles, limits()),
+      auth[`${command}Roles`](user, roles, callOptions()),
     );
     stdout(`User ${user} updated\n`);
     return;
@@ -73,7 +75,7 @@ async function runUser(context: AuthContext, command: string): Promise<void> {
     user: string,
     password: string,
   ): Promise<void> =>
-    apply(context, { kind, user, password }, () => auth.setPassword(user, password, limits()));
+    apply(context, { kind, user, password }, () => auth.setPassword(user, password, callOptions()));
   switch (command) {
     case 'add': {
       const { user, password } = splitUser(name);
@@ -82,14 +84,14 @@ async function runUser(context: AuthContext, command: string): Promise<void> {
       return;
     }
     case 'get': {
-      const roles = (await both?.rolesOf(name)) ?? (await auth.user(name, limits())).roles;
+      const roles = (await both?.rolesOf(name)) ?? (await auth.user(name, callOptions())).roles;
       // Print one extra space per role. This is a bug in etcdctl that scripts have come to expect.
       stdout(`User: ${name}\nRoles: ${' '.repeat(roles.length)}${roles.join(' ')}\n`);
       return;
     }
     case 'remove':
       await apply(context, { kind: 'remove user', user: name }, () =>
-        auth.removeUser(name, limits()),
+        auth.removeUser(name, callOptions()),
       );
       stdout(`User ${name} removed\n`);
       return;
@@ -100,11 +102,12 @@ async function runUser(context: AuthContext, command: string): Promise<void> {
 }
 
 async function runRole(context: AuthContext, command: string): Promise<void> {
-  const { both, client, parsed, stdout, limits } = context;
+  const { both, client, parsed, stdout, callOptions } = context;
   const { auth } = client;
   if (command === 'list') {
-    refuseWords(parsed);
-    const names = (await both?.roles()) ?? (await auth.roles(limits())).map(({ name }) => name);
+    rejectArgs(parsed);
+    const names =
+      (await both?.roles()) ?? (await auth.roles(callOptions())).map(({ name }) => name);
     for (const name of names) stdout(`${name}\n`);
     return;
   }
@@ -117,7 +120,7 @@ async function runRole(context: AuthContext, command: string): Promise<void> {
       patterns.length === 0 ? undefined : command === 'grant',
     );
     await apply(context, { kind: 'set permission', role, pattern, read, write }, () =>
-      auth[command](role, permissions, limits()),
+      auth[command](role, permissions, callOptions()),
     );
     stdout(`Role ${role} updated\n`);
     return;
@@ -129,14 +132,16 @@ async function runRole(context: AuthContext, command: string): Promise<void> {
       stdout(`Role ${role} created\n`);
       return;
     case 'remove':
-      await apply(context, { kind: 'remove role', role }, () => auth.removeRole(role, limits()));
+      await apply(context, { kind: 'remove role', role }, () =>
+        auth.removeRole(role, callOptions()),
+      );
       stdout(`Role ${role} removed\n`);
       return;
     default:
       stdout(
         renderRole(
           role,
-          (await both?.permissionsOf(role)) ?? (await auth.role(role, limits())).permissions,
+          (await both?.permissionsOf(role)) ?? (await auth.role(role, callOptions())).permissions,
         ),
       );
   }
@@ -147,12 +152,12 @@ async function addRole(context: CommandContext, name: string): Promise<void> {
     const details = { status: 409 };
     throw new ClientError('E_AUTH_REFUSED', `Role ${name} already exists`, { details });
   }
-  await context.client.auth.addRole(name, context.limits());
+  await context.client.auth.addRole(name, context.callOptions());
 }
 
-async function roleExists({ client, limits }: CommandContext, name: string): Promise<boolean> {
+async function roleExists({ client, callOptions }: CommandContext, name: string): Promise<boolean> {
   try {
-    await client.auth.role(name, limits());
+    await client.auth.role(name, callOptions());
     return true;
   } catch (error) {
     if (error instanceof ClientError && error.details['status'] === 404) return false;
@@ -198,7 +203,7 @@ function parsePermissionFlags({ parsed: { flags } }: CommandContext): {
 }
 
 function requireSingleArg({ parsed }: CommandContext, usageMessage: string): string {
-  const [arg, extra] = parsed.words;
+  const [arg, extra] = parsed.args;
   if (arg === undefined || extra !== undefined) throw new EtcdctlExit(1, usageMessage);
   return arg;
 }

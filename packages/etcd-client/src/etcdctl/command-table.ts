@@ -13,7 +13,7 @@ export type Flag = {
 export type Command = {
   readonly usage: string;
   /** The positional arguments, as help shows them. */
-  readonly words: string;
+  readonly argsUsage: string;
   readonly description?: string;
   readonly flags?: readonly Flag[];
 };
@@ -86,7 +86,7 @@ export const groups: Readonly<Record<string, string>> = {
 export const commands: Readonly<Record<string, Command>> = {
   backup: {
     usage: 'backup an etcd directory',
-    words: ' ',
+    argsUsage: ' ',
     flags: [
       flag('data-dir', 'Path to the etcd data dir', value),
       flag('wal-dir', 'Path to the etcd wal dir', value),
@@ -96,18 +96,18 @@ export const commands: Readonly<Record<string, Command>> = {
   },
   'cluster-health': {
     usage: 'check the health of the etcd cluster',
-    words: ' ',
+    argsUsage: ' ',
     flags: [flag(['forever', 'f'], 'forever check the health every 10 second until CTRL+C')],
   },
   mk: {
     usage: 'make a new key with a given value',
-    words: '<key> <value>',
+    argsUsage: '<key> <value>',
     flags: [flag('in-order', 'create in-order key under directory <key>'), ttl],
   },
-  mkdir: { usage: 'make a new directory', words: '<key>', flags: [ttl] },
+  mkdir: { usage: 'make a new directory', argsUsage: '<key>', flags: [ttl] },
   rm: {
     usage: 'remove a key or a directory',
-    words: '<key>',
+    argsUsage: '<key>',
     flags: [
       flag('dir', 'removes the key if it is an empty directory or a key-value pair'),
       flag(['recursive', 'r'], 'removes the key and all child keys(if it is a directory)'),
@@ -117,12 +117,12 @@ export const commands: Readonly<Record<string, Command>> = {
   },
   rmdir: {
     usage: 'removes the key if it is an empty directory or a key-value pair',
-    words: '<key>',
+    argsUsage: '<key>',
   },
-  get: { usage: 'retrieve the value of a key', words: '<key>', flags: [sort, quorum] },
+  get: { usage: 'retrieve the value of a key', argsUsage: '<key>', flags: [sort, quorum] },
   ls: {
     usage: 'retrieve a directory',
-    words: '[key]',
+    argsUsage: '[key]',
     flags: [
       sort,
       flag(['recursive', 'r'], 'returns all key names recursively for the given path'),
@@ -132,7 +132,7 @@ export const commands: Readonly<Record<string, Command>> = {
   },
   set: {
     usage: 'set the value of a key',
-    words: '<key> <value>',
+    argsUsage: '<key> <value>',
     description:
       'Set sets the value of a key.\n\n' +
       "   When <value> begins with '-', <value> is interpreted as a flag.\n" +
@@ -146,18 +146,18 @@ export const commands: Readonly<Record<string, Command>> = {
   },
   setdir: {
     usage: 'create a new directory or update an existing directory TTL',
-    words: '<key>',
+    argsUsage: '<key>',
     flags: [ttl],
   },
   update: {
     usage: 'update an existing key with a given value',
-    words: '<key> <value>',
+    argsUsage: '<key> <value>',
     flags: [ttl],
   },
-  updatedir: { usage: 'update an existing directory', words: '<key> <value>', flags: [ttl] },
+  updatedir: { usage: 'update an existing directory', argsUsage: '<key> <value>', flags: [ttl] },
   watch: {
     usage: 'watch a key for changes',
-    words: '<key>',
+    argsUsage: '<key>',
     flags: [
       flag(['forever', 'f'], 'forever watch a key until CTRL+C'),
       afterIndex,
@@ -166,22 +166,22 @@ export const commands: Readonly<Record<string, Command>> = {
   },
   'exec-watch': {
     usage: 'watch a key for changes and exec an executable',
-    words: '<key> <command> [args...]',
+    argsUsage: '<key> <command> [args...]',
     flags: [afterIndex, flag(['recursive', 'r'], 'watch all values for key and child keys')],
   },
-  'member list': { usage: 'enumerate existing cluster members', words: ' ' },
-  'member add': { usage: 'add a new member to the etcd cluster', words: '<name> <peerURL>' },
+  'member list': { usage: 'enumerate existing cluster members', argsUsage: ' ' },
+  'member add': { usage: 'add a new member to the etcd cluster', argsUsage: '<name> <peerURL>' },
   'member remove': {
     usage: 'remove an existing member from the etcd cluster',
-    words: '<memberID>',
+    argsUsage: '<memberID>',
   },
   'member update': {
     usage: 'update an existing member in the etcd cluster',
-    words: '<memberID> <peerURLs>',
+    argsUsage: '<memberID> <peerURLs>',
   },
   import: {
     usage: 'import a snapshot to a cluster',
-    words: ' ',
+    argsUsage: ' ',
     flags: [
       flag('snap', 'Path to the vaild etcd 0.4.x snapshot.', value),
       flag('hidden', 'Hidden key spaces to import from snapshot', values),
@@ -191,20 +191,20 @@ export const commands: Readonly<Record<string, Command>> = {
       }),
     ],
   },
-  'user add': { usage: 'add a new user for the etcd cluster', words: '<user>' },
-  'user get': { usage: 'get details for a user', words: '<user>' },
-  'user list': { usage: 'list all current users', words: '<user>' },
-  'user remove': { usage: 'remove a user for the etcd cluster', words: '<user>' },
-  'user grant': { usage: 'grant roles to an etcd user', words: '<user>', flags: [roles] },
-  'user revoke': { usage: 'revoke roles for an etcd user', words: '<user>', flags: [roles] },
-  'user passwd': { usage: 'change password for a user', words: '<user>' },
-  'role add': { usage: 'add a new role for the etcd cluster', words: '<role> ' },
-  'role get': { usage: 'get details for a role', words: '<role>' },
-  'role list': { usage: 'list all roles', words: ' ' },
-  'role remove': { usage: 'remove a role from the etcd cluster', words: '<role>' },
+  'user add': { usage: 'add a new user for the etcd cluster', argsUsage: '<user>' },
+  'user get': { usage: 'get details for a user', argsUsage: '<user>' },
+  'user list': { usage: 'list all current users', argsUsage: '<user>' },
+  'user remove': { usage: 'remove a user for the etcd cluster', argsUsage: '<user>' },
+  'user grant': { usage: 'grant roles to an etcd user', argsUsage: '<user>', flags: [roles] },
+  'user revoke': { usage: 'revoke roles for an etcd user', argsUsage: '<user>', flags: [roles] },
+  'user passwd': { usage: 'change password for a user', argsUsage: '<user>' },
+  'role add': { usage: 'add a new role for the etcd cluster', argsUsage: '<role> ' },
+  'role get': { usage: 'get details for a role', argsUsage: '<role>' },
+  'role list': { usage: 'list all roles', argsUsage: ' ' },
+  'role remove': { usage: 'remove a role from the etcd cluster', argsUsage: '<role>' },
   'role grant': {
     usage: 'grant path matches to an etcd role',
-    words: '<role>',
+    argsUsage: '<role>',
     flags: [
       flag('path', 'Path granted for the role to access', value),
       flag('read', 'Grant read-only access'),
@@ -214,7 +214,7 @@ export const commands: Readonly<Record<string, Command>> = {
   },
   'role revoke': {
     usage: 'revoke path matches for an etcd role',
-    words: '<role>',
+    argsUsage: '<role>',
     flags: [
       flag('path', 'Path revoked for the role to access', value),
       flag('read', 'Revoke read access'),
@@ -222,6 +222,6 @@ export const commands: Readonly<Record<string, Command>> = {
       flag(['readwrite', 'rw'], 'Revoke read-write access'),
     ],
   },
-  'auth enable': { usage: 'enable auth access controls', words: ' ' },
-  'auth disable': { usage: 'disable auth access controls', words: ' ' },
+  'auth enable': { usage: 'enable auth access controls', argsUsage: ' ' },
+  'auth disable': { usage: 'disable auth access controls', argsUsage: ' ' },
 };

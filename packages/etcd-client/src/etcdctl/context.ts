@@ -5,21 +5,21 @@ import type { EtcdClient } from '../etcd-client.js';
 import type { CallOptions, EtcdClientOptions } from '../client.js';
 import type { ConnectionOptions } from '../request.js';
 import type { Io } from '../command-line/io.js';
-import type { Parsed } from './flags.js';
+import type { ParsedCommandLine } from './flags.js';
 
 export type CommandContext = Io & {
   readonly client: EtcdClient;
   /** Options for connecting to members directly. */
   readonly connection: ConnectionOptions;
-  readonly parsed: Parsed;
-  readonly form: string;
+  readonly parsed: ParsedCommandLine;
+  readonly outputFormat: string;
   /** The value of --total-timeout. */
   readonly timeoutMs: number;
   /**
    * Returns call options with the remainder of --total-timeout, which starts at the first call.
    * Watches must not use them.
    */
-  readonly limits: () => CallOptions;
+  readonly callOptions: () => CallOptions;
   /** Prints `text` if --debug is set. */
   readonly trace: (text: string) => void;
   /** Switches to the client URLs that the members advertise, unless --no-sync is set. */
@@ -42,12 +42,12 @@ export class EtcdctlExit extends CodedError<'E_ETCDCTL_EXIT'> {
   }
 }
 
-export function refuseWords({ words }: Parsed): void {
-  if (words.length > 0) throw new EtcdctlExit(1, 'No arguments accepted\n');
+export function rejectArgs({ args }: ParsedCommandLine): void {
+  if (args.length > 0) throw new EtcdctlExit(1, 'No arguments accepted\n');
 }
 
 /** Returns only the server's message, which is what the member and auth commands print on failure. */
-export function serverWords({ details, message }: ClientError): string {
+export function formatServerError({ details, message }: ClientError): string {
   const reason = details['message'];
   return `${typeof reason === 'string' ? reason : message}\n`;
 }

@@ -14,7 +14,7 @@ import type { CommandContext } from './context.js';
  */
 export async function runExecWatch(context: CommandContext): Promise<number> {
   const { parsed, client, signal } = context;
-  const [key, ...program] = parsed.words;
+  const [key, ...program] = parsed.args;
   if (key === undefined || program.length === 0) {
     throw new EtcdctlExit(1, 'Error:  key and command to exec required\n');
   }

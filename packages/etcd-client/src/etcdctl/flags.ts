@@ -11,11 +11,11 @@ export class EtcdctlUsageError extends CodedError<'E_ETCDCTL_USAGE'> {}
 /** Flag values by full flag name. A repeatable flag has one value for each occurrence. */
 export type FlagValues = ReadonlyMap<string, readonly string[]>;
 
-export type Parsed = {
+export type ParsedCommandLine = {
   readonly global: FlagValues;
   readonly command: string;
   readonly flags: FlagValues;
-  readonly words: readonly string[];
+  readonly args: readonly string[];
 };
 
 const helpFlag: Flag = { names: ['help', 'h'], usage: 'show help' };
@@ -28,7 +28,10 @@ const v3CredentialFlags: readonly Flag[] = ['user', 'password'].map((name) => {
  * Throws an `EtcdctlUsageError` with the message to print. With `mayUseBothApis`, the v3 credential
  * flags are accepted too.
  */
-export function parseCommandLine(args: readonly string[], mayUseBothApis = false): Parsed {
+export function parseCommandLine(
+  args: readonly string[],
+  mayUseBothApis = false,
+): ParsedCommandLine {
   const head = readFlags(
     args,
     [...globalFlags, ...(mayUseBothApis ? v3CredentialFlags : [])],
@@ -39,18 +42,18 @@ export function parseCommandLine(args: readonly string[], mayUseBothApis = false
     const group = command;
     if (rest[0].startsWith('-')) {
       const { flags } = readFlags(rest.slice(0, 1), [helpFlag], group, '.');
-      return { global: head.flags, command, flags, words: [] };
+      return { global: head.flags, command, flags, args: [] };
     }
     command = `${group} ${rest[0]}`;
     rest = rest.slice(1);
   }
   const definition = commands[command];
   if (definition === undefined)
-    return { global: head.flags, command, flags: new Map(), words: rest };
+    return { global: head.flags, command, flags: new Map(), args: rest };
   const flags = [...(definition.flags ?? []), helpFlag];
   // Everything after the key of exec-watch is the command line of the program to run.
   const tail = readFlags(rest, flags, command, ':', command === 'exec-watch' ? 1 : Infinity);
-  return { global: head.flags, command, flags: tail.flags, words: tail.rest };
+  return { global: head.flags, command, flags: tail.flags, args: tail.rest };
 }
 
 /**
@@ -103,7 +106,7 @@ function readFlags(
 }
 
 /** Reads a flag as a non-negative integer, or returns `fallback` if the flag is absent. */
-export function readNumber(parsed: Parsed, flag: string, fallback = 0): number {
+export function readNumber(parsed: ParsedCommandLine, flag: string, fallback = 0): number {
   const text = parsed.flags.get(flag)?.[0];
   if (text === undefined) return fallback;
   if (/^\d{1,15}$/.test(text)) return Number(text);
@@ -112,7 +115,7 @@ export function readNumber(parsed: Parsed, flag: string, fallback = 0): number {
 }
 
 /** Reads a global flag as a Go duration ("1m30s", "500ms") and returns it in milliseconds. */
-export function readDuration(parsed: Parsed, flag: string, fallbackMs: number): number {
+export function readDuration(parsed: ParsedCommandLine, flag: string, fallbackMs: number): number {
   const text = parsed.global.get(flag)?.[0];
   if (text === undefined) return fallbackMs;
   if (!/^(\d+(\.\d+)?(ms|s|m|h))+$/.test(text)) {

@@ -1,5 +1,5 @@
 // Generates the help texts from the command table, in etcdctl's layout.
-import { helpColumns } from '@corral/kit';
+import { formatHelpColumns } from '@corral/kit';
 import { commands, globalFlags, groups } from './command-table.js';
 import type { Command, Flag } from './command-table.js';
 
@@ -18,8 +18,8 @@ export function globalHelp(): string {
   return (
     'NAME:\n   etcdctl - A simple command line client for etcd.\n\n' +
     'USAGE:\n   etcdctl [global options] command [command options] [arguments...]\n\n' +
-    `VERSION:\n   ${version}\n\nCOMMANDS:\n${helpColumns('   ', rows)}\n` +
-    `GLOBAL OPTIONS:\n${helpColumns('   ', globalFlags.map(flagRow))}`
+    `VERSION:\n   ${version}\n\nCOMMANDS:\n${formatHelpColumns('   ', rows)}\n` +
+    `GLOBAL OPTIONS:\n${formatHelpColumns('   ', globalFlags.map(flagRow))}`
   );
 }
 
@@ -29,12 +29,12 @@ export function commandHelp(name: string): string | undefined {
   if (group !== undefined) return groupHelp(name, group);
   const command = commands[name];
   if (command === undefined) return undefined;
-  const { usage, words, description, flags = [] } = command;
+  const { usage, argsUsage, description, flags = [] } = command;
   const options = flags.length === 0 ? '' : ' [command options]';
   return (
-    `NAME:\n   etcdctl ${name} - ${usage}\n\nUSAGE:\n   etcdctl ${name}${options} ${words}\n` +
+    `NAME:\n   etcdctl ${name} - ${usage}\n\nUSAGE:\n   etcdctl ${name}${options} ${argsUsage}\n` +
     (description === undefined ? '' : `\nDESCRIPTION:\n   ${description}\n`) +
-    (flags.length === 0 ? '' : `\nOPTIONS:\n${helpColumns('   ', flags.map(flagRow))}   \n`)
+    (flags.length === 0 ? '' : `\nOPTIONS:\n${formatHelpColumns('   ', flags.map(flagRow))}   \n`)
   );
 }
 
@@ -48,7 +48,7 @@ function groupHelp(name: string, usage: string): string {
   return (
     `NAME:\n   etcdctl ${name} - ${usage}\n\n` +
     `USAGE:\n   etcdctl ${name} command [command options] [arguments...]\n\n` +
-    `COMMANDS:\n${helpColumns('   ', rows)}\nOPTIONS:\n   --help, -h  show help\n   \n`
+    `COMMANDS:\n${formatHelpColumns('   ', rows)}\nOPTIONS:\n   --help, -h  show help\n   \n`
   );
 }
 

@@ -13,16 +13,23 @@ export async function runKeyCommand(context: CommandContext): Promise<number> {
   const { parsed, client } = context;
   const { command, flags } = parsed;
   const key = (): string => {
-    const [arg] = parsed.words;
+    const [arg] = parsed.args;
     if (arg === undefined) throw new EtcdctlExit(1, 'Error:  key required\n');
     return posix.join('/', arg);
   };
   const hasFlag = (name: string): boolean => flags.has(name);
   const ttl = readNumber(parsed, 'ttl');
-  const writeOptions = (): SetOptions => ({ ...context.limits(), ...(ttl === 0 ? {} : { ttl }) });
+  const writeOptions = (): SetOptions => ({
+    ...context.callOptions(),
+    ...(ttl === 0 ? {} : { ttl }),
+  });
   switch (command) {
     case 'get': {
-      const options = { ...context.limits(), sorted: hasFlag('sort'), quorum: hasFlag('quorum') };
+      const options = {
+        ...context.callOptions(),
+        sorted: hasFlag('sort'),
+        quorum: hasFlag('quorum'),
+      };
       const response = await client.keys.get(key(), options).catch(async (error: unknown) => {
         if (await tryPrintFromV3(context, error)) return undefined;
         throw error;
@@ -66,12 +73,12 @@ export async function runKeyCommand(context: CommandContext): Promise<number> {
       return remove(context, key());
     case 'ls': {
       const options = {
-        ...context.limits(),
+        ...context.callOptions(),
         sorted: hasFlag('sort'),
         recursive: hasFlag('recursive'),
         quorum: hasFlag('quorum'),
       };
-      const response = await client.keys.get(posix.join('/', parsed.words[0] ?? ''), options);
+      const response = await client.keys.get(posix.join('/', parsed.args[0] ?? ''), options);
       return print(context, response, ({ node }) => renderListing(node, hasFlag('p')));
     }
     case 'watch':
@@ -83,8 +90,8 @@ export async function runKeyCommand(context: CommandContext): Promise<number> {
   }
 }
 
-function usesBothApis({ isFree, form, parsed }: CommandContext): boolean {
-  return isFree === true && form === 'simple' && parsed.words[0] !== '';
+function usesBothApis({ mayUseBothApis, outputFormat, parsed }: CommandContext): boolean {
+  return mayUseBothApis === true && outputFormat === 'simple' && parsed.args[0] !== '';
 }
 
 /**
@@ -96,7 +103,7 @@ async function tryPrintFromV3(context: CommandContext, error: unknown): Promise<
   const isMissing = isEtcdError(error, 100);
   if (!isMissing && !isEtcdError(error, 110)) return false;
   const { printFromV3 } = await import('./v3-keys.js');
-  const printed = printFromV3(context, context.parsed.words[0] ?? '', error);
+  const printed = printFromV3(context, context.parsed.args[0] ?? '', error);
   // If both APIs deny access, report only the v2 error.
   return isMissing ? printed : printed.catch(() => false);
 }
@@ -107,7 +114,7 @@ async function remove(context: CommandContext, key: string): Promise<number> {
   const prevIndex = readNumber(parsed, 'with-index') || undefined;
   const recursive = flags.has('recursive');
   const response = await client.keys.delete(key, {
-    ...context.limits(),
+    ...context.callOptions(),
     dir: command === 'rmdir' || flags.has('dir'),
     recursive,
     prevValue: flags.get('with-value')?.[0] || undefined,
@@ -128,7 +135,7 @@ async function watchBoth(context: CommandContext, key: string): Promise<number> 
     context.stderr(`Warning: not watching the ${api} API: ${errorText(error)}\n`);
   let onV3Started = (): void => undefined;
   const v3Started = new Promise<true>((resolve) => (onV3Started = () => resolve(true)));
-  const [arg = ''] = context.parsed.words;
+  const [arg = ''] = context.parsed.args;
   const v3Watch = watchV3(context, arg, signal, onV3Started).catch((error: unknown) => {
     if (!signal.aborted) warn('v3', error);
   });
@@ -173,7 +180,7 @@ function print(
   response: KeyResponse,
   formatSimple: (response: KeyResponse) => string = renderSimple,
 ): number {
-  const { stdout, stderr } = renderResponse(context.form, response, formatSimple);
+  const { stdout, stderr } = renderResponse(context.outputFormat, response, formatSimple);
   if (stdout !== '') context.stdout(stdout);
   if (stderr !== '') context.stderr(stderr);
   return 0;
@@ -181,7 +188,7 @@ function print(
 
 /** Returns the second argument or, without one, standard input unchanged. */
 async function readValue({ parsed, readInput }: CommandContext): Promise<string> {
-  const [, arg] = parsed.words;
+  const [, arg] = parsed.args;
   if (arg !== undefined) return arg;
   const value = await readInput();
   if (value === '') throw new EtcdctlExit(1, 'Error:  value required\n');

@@ -1,6 +1,6 @@
 // The entry point of etcdctl.
-import { ownVariables } from '@corral/kit';
-import { endBy, ownProcess } from '../command-line/own-process.js';
+import { readRawEnv } from '@corral/kit';
+import { exitBySignal, createProcessIo } from '../command-line/own-process.js';
 import { StandardInput } from '../command-line/standard-input.js';
 
 const interrupted = new AbortController();
@@ -12,7 +12,7 @@ const interrupt = (signal: NodeJS.Signals): void => {
 process.once('SIGINT', interrupt);
 
 const input = new StandardInput();
-const processIo = ownProcess(process);
+const processIo = createProcessIo(process);
 
 const selectedApi = process.env['ETCDCTL_API'] || undefined;
 /**
@@ -23,31 +23,32 @@ const passwords = new Map<string, Promise<string>>();
 
 const io = {
   ...processIo,
-  readInput: () => input.whole(),
-  readLine: () => input.line(),
+  readInput: () => input.readAll(),
+  readLine: () => input.readLine(),
   readLines: () => input.lines(),
   readPassword: (prompt: string) => {
-    const password = passwords.get(prompt) ?? input.password(prompt);
+    const password = passwords.get(prompt) ?? input.readPassword(prompt);
     passwords.set(prompt, password);
     return password;
   },
-  isFree: selectedApi === undefined,
-  environment: ownVariables(),
+  mayUseBothApis: selectedApi === undefined,
+  environment: readRawEnv(),
   signal: interrupted.signal,
 };
 
 const args =
-  processIo.givenWords(
+  processIo.readArgs(
     'Pass a binary value on standard input, or a binary key through "txn": put "\\xff" value',
   ) ?? process.exit(1);
 
 // Each API has its own client and commands, which are loaded only when needed.
 const apiSelection = selectedApi === undefined ? await import('./which-api.js') : undefined;
-if ((selectedApi ?? apiSelection?.apiOf(args)) === '3') {
+if ((selectedApi ?? apiSelection?.selectApi(args)) === '3') {
   process.exitCode = await runV3();
 } else {
   const { runEtcdctl } = await import('./run.js');
-  const v3Fallback = apiSelection?.servesForV3(args, io.environment) === true ? runV3 : undefined;
+  const v3Fallback =
+    apiSelection?.canFallBackToV3(args, io.environment) === true ? runV3 : undefined;
   process.exitCode = await runEtcdctl(args, io, v3Fallback);
 }
 input.close();
@@ -56,6 +57,6 @@ async function runV3(): Promise<number> {
   process.once('SIGTERM', interrupt);
   const { interruptedCode, runEtcdctl3 } = await import('../etcdctl3/run.js');
   const code = await runEtcdctl3(args, io);
-  if (code === interruptedCode && receivedSignal !== undefined) endBy(receivedSignal);
+  if (code === interruptedCode && receivedSignal !== undefined) exitBySignal(receivedSignal);
   return code;
 }

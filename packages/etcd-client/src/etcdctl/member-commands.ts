@@ -6,26 +6,26 @@ import type { MemberInfo } from '../members.js';
 import { Connections } from '../request.js';
 import type { HttpResult } from '../request.js';
 import { unavailableReason } from './unavailable.js';
-import { EtcdctlExit, refuseWords, serverWords } from './context.js';
+import { EtcdctlExit, rejectArgs, formatServerError } from './context.js';
 import type { CommandContext } from './context.js';
 
 const healthIntervalMs = 10_000;
 const healthTimeoutMs = 2_000;
 
 export async function runMember(context: CommandContext): Promise<number> {
-  const { parsed, client, stdout, limits } = context;
-  const { words } = parsed;
+  const { parsed, client, stdout, callOptions } = context;
+  const { args } = parsed;
   try {
     switch (parsed.command) {
       case 'member list':
         return await listMembers(context);
       case 'member add': {
-        const [name, peerUrl, extra] = words;
+        const [name, peerUrl, extra] = args;
         if (name === undefined || peerUrl === undefined || extra !== undefined) {
           throw new EtcdctlExit(1, 'Provide a name and a single member peerURL\n');
         }
-        const added = await client.members.add([peerUrl], limits());
-        const members = await client.members.list(limits());
+        const added = await client.members.add([peerUrl], callOptions());
+        const members = await client.members.list(callOptions());
         const cluster = members.flatMap((member) => {
           const memberName = member.id === added.id ? name : member.name;
           return member.peerUrls.map((url) => `${memberName}=${url}`);
@@ -37,23 +37,23 @@ export async function runMember(context: CommandContext): Promise<number> {
         return 0;
       }
       case 'member remove': {
-        const [id, extra] = words;
+        const [id, extra] = args;
         if (id === undefined || extra !== undefined) {
           throw new EtcdctlExit(1, 'Provide a single member ID\n');
         }
         await requireMember(context, id);
-        await client.members.remove(id, limits());
+        await client.members.remove(id, callOptions());
         stdout(`Removed member ${id} from cluster\n`);
         return 0;
       }
       case 'member update': {
-        const [id, urls, extra] = words;
+        const [id, urls, extra] = args;
         if (id === undefined || urls === undefined || extra !== undefined) {
           const text =
             'Provide an ID and a list of comma separated peerURL (0xabcd http://example.com,http://example1.com)\n';
           throw new EtcdctlExit(1, text);
         }
-        await client.members.update(id, urls.split(','), limits());
+        await client.members.update(id, urls.split(','), callOptions());
         stdout(`Updated member with ID ${id} in cluster\n`);
         return 0;
       }
@@ -63,14 +63,19 @@ export async function runMember(context: CommandContext): Promise<number> {
   } catch (error) {
     if (!(error instanceof ClientError)) throw error;
     if (error.code === 'E_NO_ENDPOINT') throw new EtcdctlExit(1, `${unavailableReason(error)}\n`);
-    throw new EtcdctlExit(1, serverWords(error));
+    throw new EtcdctlExit(1, formatServerError(error));
   }
 }
 
-async function listMembers({ client, parsed, stdout, limits }: CommandContext): Promise<number> {
-  refuseWords(parsed);
-  const members = await client.members.list(limits());
-  const leader = await client.members.leader(limits());
+async function listMembers({
+  client,
+  parsed,
+  stdout,
+  callOptions,
+}: CommandContext): Promise<number> {
+  rejectArgs(parsed);
+  const members = await client.members.list(callOptions());
+  const leader = await client.members.leader(callOptions());
   if (leader === undefined) throw new EtcdctlExit(1, 'Failed to get leader:  During election\n');
   for (const { id, name, peerUrls, clientUrls } of members) {
     const peers = `peerURLs=${peerUrls.join(',')}`;
@@ -81,8 +86,8 @@ async function listMembers({ client, parsed, stdout, limits }: CommandContext): 
 }
 
 /** Throws `EtcdctlExit` if no member has this ID, with a hint if `id` is a member's name. */
-async function requireMember({ client, limits }: CommandContext, id: string): Promise<void> {
-  const members = await client.members.list(limits());
+async function requireMember({ client, callOptions }: CommandContext, id: string): Promise<void> {
+  const members = await client.members.list(callOptions());
   if (members.some((member) => member.id === id)) return;
   const memberWithName = members.find((member) => member.name === id);
   const hint =

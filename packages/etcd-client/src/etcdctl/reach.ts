@@ -1,37 +1,37 @@
 // Resolves the connection settings of the v2 etcdctl: the endpoints (from flags, environment
 // variables or SRV records) and the TLS files. Precedence and messages match the original (etcdctl
 // 2.3, command/util.go and client/srv.go).
-import { errorMessage, isMarked, readClientTls } from '@corral/kit';
+import { errorMessage, isSetByCorral, readClientTls } from '@corral/kit';
 import type { ClientTls } from '@corral/kit';
-import { discover } from '../command-line/connection.js';
+import { discoverEndpoints } from '../command-line/connection.js';
 import type { Io } from '../command-line/io.js';
-import { defaultEndpoints, readEndpointList } from '../endpoints.js';
-import type { Parsed } from './flags.js';
+import { defaultEndpoints, parseEndpointList } from '../endpoints.js';
+import type { ParsedCommandLine } from './flags.js';
 import { EtcdctlExit } from './context.js';
 
 type Environment = Io['environment'];
 
 /** Rejects with `EtcdctlExit` if the SRV lookup fails. */
-export async function readEndpoints(parsed: Parsed, io: Io): Promise<readonly string[]> {
+export async function readEndpoints(parsed: ParsedCommandLine, io: Io): Promise<readonly string[]> {
   const domain = readSetting(parsed, io.environment, 'discovery-srv');
   if (domain !== undefined) {
-    return discover(domain, io.resolveSrv).catch((error: unknown) => {
+    return discoverEndpoints(domain, io.resolveSrv).catch((error: unknown) => {
       throw exitError(errorMessage(error));
     });
   }
   const sources = ['endpoints', 'endpoint', 'peers'];
   // An ETCDCTL_ENDPOINTS that Corral set is overridden by any of these flags, not only by --endpoints.
-  if (isMarked('ETCDCTL_ENDPOINTS', io.environment)) {
+  if (isSetByCorral('ETCDCTL_ENDPOINTS', io.environment)) {
     const flagValue = sources.map((name) => readSetting(parsed, {}, name)).find(Boolean);
-    if (flagValue !== undefined) return readEndpointList(flagValue);
+    if (flagValue !== undefined) return parseEndpointList(flagValue);
   }
   const values = sources.map((name) => readSetting(parsed, io.environment, name));
   const text = values.find((value) => value !== undefined) ?? defaultEndpoints;
-  return readEndpointList(text);
+  return parseEndpointList(text);
 }
 
 /** Reads the CA bundle and the client's key pair. Throws `EtcdctlExit` with Go's message for a bad file. */
-export function readTls(parsed: Parsed, environment: Environment): ClientTls {
+export function readTls(parsed: ParsedCommandLine, environment: Environment): ClientTls {
   const file = (name: string): string | undefined =>
     readSetting(parsed, environment, `${name}-file`);
   const files = { certFile: file('cert'), keyFile: file('key'), caFile: file('ca') };
@@ -44,7 +44,7 @@ export function readTls(parsed: Parsed, environment: Environment): ClientTls {
 
 /** Returns the value of a global flag, or else of its environment variable. Empty values count as unset. */
 function readSetting(
-  { global }: Parsed,
+  { global }: ParsedCommandLine,
   environment: Environment,
   name: string,
 ): string | undefined {

@@ -1,8 +1,8 @@
 // Runs one v2 etcdctl command against a cluster. Messages and exit codes match the original.
-import { dialMapFrom, dialVariable, errorMessage, systemClock } from '@corral/kit';
+import { createDialMap, dialVariable, errorMessage, systemClock } from '@corral/kit';
 import { splitUser } from '../command-line/connection.js';
 import type { Io } from '../command-line/io.js';
-import { notStarted, storeProgram } from '../command-line/store-program.js';
+import { formatStartError, storeProgram } from '../command-line/store-program.js';
 import { EtcdApiError } from '../errors.js';
 import { EtcdClient } from '../etcd-client.js';
 import type { CallOptions } from '../client.js';
@@ -11,7 +11,7 @@ import { runAuth } from './auth-commands.js';
 import { commands } from './command-table.js';
 import { runExecWatch } from './exec-watch.js';
 import { EtcdctlUsageError, parseCommandLine, readDuration } from './flags.js';
-import type { Parsed } from './flags.js';
+import type { ParsedCommandLine } from './flags.js';
 import { commandHelp, globalHelp, version } from './help.js';
 import { runImport } from './import.js';
 import { readEndpoints, readTls } from './reach.js';
@@ -21,7 +21,7 @@ import { runClusterHealth, runMember } from './member-commands.js';
 import { EtcdctlExit } from './context.js';
 import type { CommandContext } from './context.js';
 import { isUnavailable, lacksV2, unavailableText } from './unavailable.js';
-import { noSuchTopic, wantedHelp } from './wanted-help.js';
+import { noSuchTopicError, requestedHelp } from './wanted-help.js';
 
 /** Thrown when a command finds that the cluster has no v2 API, before it has sent a request of its own. */
 class MissingV2Exit extends EtcdctlExit {}
@@ -44,7 +44,7 @@ export async function runEtcdctl(
 }
 
 async function run(args: readonly string[], io: Io): Promise<number> {
-  const parsed = parseCommandLine(args, io.isFree);
+  const parsed = parseCommandLine(args, io.mayUseBothApis);
   const { global, command } = parsed;
   if (global.has('version')) {
     io.stdout(`etcdctl version ${version}\n`);
@@ -52,19 +52,19 @@ async function run(args: readonly string[], io: Io): Promise<number> {
   }
   const headerTimeoutMs = readDuration(parsed, 'timeout', 2_000);
   const timeoutMs = readDuration(parsed, 'total-timeout', 5_000);
-  const helpText = wantedHelp(parsed);
+  const helpText = requestedHelp(parsed);
   if (helpText !== undefined) {
     io.stdout(helpText);
-    if (io.isFree === true && helpText === globalHelp()) {
+    if (io.mayUseBothApis === true && helpText === globalHelp()) {
       io.stdout('\nThe v3 commands also work. To list them, run: ETCDCTL_API=3 etcdctl --help\n');
     }
     return 0;
   }
-  if (commands[command] === undefined) throw noSuchTopic(command);
+  if (commands[command] === undefined) throw noSuchTopicError(command);
   const endpoints = await readEndpoints(parsed, io);
   const connection = {
     dialTimeoutMs: headerTimeoutMs,
-    dialMap: dialMapFrom(io.environment[dialVariable]),
+    dialMap: createDialMap(io.environment[dialVariable]),
     ...(await readCredentials(parsed, io)),
     ...readTls(parsed, io.environment),
   };
@@ -93,9 +93,9 @@ async function run(args: readonly string[], io: Io): Promise<number> {
       client,
       connection,
       parsed,
-      form: outputFormat,
+      outputFormat,
       timeoutMs,
-      limits: callOptions,
+      callOptions,
       trace,
       sync: syncEndpoints,
     };
@@ -134,7 +134,7 @@ async function runBackup({ parsed, runProgram }: CommandContext): Promise<number
     return value === undefined ? [] : [`--${name}=${value}`];
   });
   const code = await runProgram([storeProgram, 'backup', ...flags], {}).catch((error: unknown) => {
-    throw new EtcdctlExit(1, `${notStarted('back up', error)}\n`);
+    throw new EtcdctlExit(1, `${formatStartError('back up', error)}\n`);
   });
   return code === 0 ? 0 : 1;
 }
@@ -185,10 +185,10 @@ function reportError(error: unknown, io: Io): number {
  * missing. While ETCDCTL_API is unset, the v3 flags and variables work as well.
  */
 async function readCredentials(
-  { global }: Parsed,
+  { global }: ParsedCommandLine,
   io: Io,
 ): Promise<{ readonly username?: string; readonly password?: string }> {
-  const v3Environment = io.isFree === true ? io.environment : {};
+  const v3Environment = io.mayUseBothApis === true ? io.environment : {};
   const flag = global.get('username')?.[0] ?? global.get('user')?.[0];
   const userSpec =
     flag ?? (io.environment['ETCDCTL_USERNAME'] || v3Environment['ETCDCTL_USER']) ?? '';

@@ -1,11 +1,11 @@
 // The v3 half of `get` and `watch`, which cover the keys of both APIs while ETCDCTL_API is unset.
 import { failures } from '@corral/etcd3';
-import { isUnserved, reportsV3 } from '../both-apis/served.js';
-import { bytesOf } from '../command-line/bytes.js';
+import { isApiMissingError, reportsV3 } from '../both-apis/served.js';
+import { toByteString } from '../command-line/bytes.js';
 import { errorText } from '../command-line/error-text.js';
 import type { EtcdApiError } from '../errors.js';
-import { displayOf } from '../etcdctl3/display.js';
-import { watchAnswer } from '../etcdctl3/watch.js';
+import { createDisplay } from '../etcdctl3/display.js';
+import { watchRenderers } from '../etcdctl3/watch.js';
 import { Etcd3Caller } from '../v3/caller.js';
 import { isEtcd3Failure } from '../v3/errors.js';
 import { watchResponses } from '../v3/watch.js';
@@ -28,12 +28,12 @@ export async function printFromV3(
   v2Error: EtcdApiError,
 ): Promise<boolean> {
   const { signal, stdout } = context;
-  const { print, pair } = displayOf('simple', false, stdout);
+  const { print, formatKeyValue } = createDisplay('simple', false, stdout);
   try {
     const keyValue = await withV3(context, signal, async (caller) => {
-      return (await caller.call('range', { key: bytesOf(key) }, { signal })).kvs[0];
+      return (await caller.call('range', { key: toByteString(key) }, { signal })).kvs[0];
     });
-    if (keyValue !== undefined) print(pair(keyValue));
+    if (keyValue !== undefined) print(formatKeyValue(keyValue));
     return keyValue !== undefined;
   } catch (error) {
     // v2 scripts run without v3 credentials and match on the v2 error text, so include it.
@@ -50,10 +50,15 @@ export async function watchV3(
   signal: AbortSignal,
   onStarted: () => void,
 ): Promise<void> {
-  const display = displayOf('simple', false, context.stdout);
+  const display = createDisplay('simple', false, context.stdout);
   await withV3(context, signal, async (caller) => {
-    for await (const response of watchResponses(caller, { key: bytesOf(key) }, signal, onStarted)) {
-      display.show(watchAnswer(response, display));
+    for await (const response of watchResponses(
+      caller,
+      { key: toByteString(key) },
+      signal,
+      onStarted,
+    )) {
+      display.show(watchRenderers(response, display));
     }
   });
 }
@@ -70,7 +75,7 @@ async function withV3<T>(
   try {
     return await use(caller);
   } catch (error) {
-    if (isUnserved(error)) return undefined;
+    if (isApiMissingError(error)) return undefined;
     throw error;
   } finally {
     caller.close();

@@ -2,12 +2,12 @@
 import type { Io } from '../command-line/io.js';
 import { commands, groups } from './command-table.js';
 import { parseCommandLine } from './flags.js';
-import { etcdctl, freeEtcdctl } from '../etcdctl3/command-set.js';
-import { commandFlags, commandOf, isOffline } from '../etcdctl3/command-table.js';
+import { etcdctl, dualApiEtcdctl } from '../etcdctl3/command-set.js';
+import { commandFlags, lookUpCommand, isOffline } from '../etcdctl3/command-table.js';
 import { findCommand } from '../etcdctl3/find-command.js';
-import { parseWords } from '../etcdctl3/flags.js';
+import { parseArgs } from '../etcdctl3/flags.js';
 import { globalFlags, helpFlag } from '../etcdctl3/global-flags.js';
-import { wantedHelp } from './wanted-help.js';
+import { requestedHelp } from './wanted-help.js';
 
 /** Values of ETCDCTL_API. */
 export type Api = '2' | '3';
@@ -17,7 +17,7 @@ export type Api = '2' | '3';
  * `variable` (the value of ETCDCTL_API) decides. If it is unset, the flags and arguments decide
  * (`get --prefix a` and `get a b` are v3), and the default is v2.
  */
-export function apiOf(argv: readonly string[], variable?: string): Api {
+export function selectApi(argv: readonly string[], variable?: string): Api {
   const args = argv[0] === 'help' ? argv.slice(1) : argv;
   if (variable === undefined) {
     // Either API's credential flags are accepted, so they decide only if the rest of the line fits
@@ -35,7 +35,7 @@ export function apiOf(argv: readonly string[], variable?: string): Api {
  * Whether the command line is also valid in v3 and targets the same cluster there. v3 reads neither
  * ETCDCTL_ENDPOINT nor ETCDCTL_PEERS.
  */
-export function servesForV3(args: readonly string[], environment: Io['environment']): boolean {
+export function canFallBackToV3(args: readonly string[], environment: Io['environment']): boolean {
   const v2OnlyVariables = [environment['ETCDCTL_ENDPOINT'], environment['ETCDCTL_PEERS']];
   return !v2OnlyVariables.some(Boolean) && matchV3(args, true) === 'all';
 }
@@ -51,12 +51,12 @@ export function needsNoStore(args: readonly string[], api: Api): boolean {
       return (
         parsed.global.has('version') ||
         parsed.command === 'backup' ||
-        wantedHelp(parsed) !== undefined
+        requestedHelp(parsed) !== undefined
       );
     }
     const { name, rest } = findCommand(args);
-    const parsed = parseWords(rest, [...commandFlags(name), ...globalFlags, helpFlag]);
-    const [topic = 'help'] = parsed.words;
+    const parsed = parseArgs(rest, [...commandFlags(name), ...globalFlags, helpFlag]);
+    const [topic = 'help'] = parsed.args;
     return name === '' ? topic === 'help' : isOffline(name) || parsed.flags.bool('help');
   } catch {
     // etcdctl reports the usage error itself.
@@ -75,12 +75,12 @@ function matchV2(args: readonly string[], mayUseBothApis = false): Match {
   try {
     const parsed = parseCommandLine(args, mayUseBothApis);
     if (!hasCommand(parsed.command)) return 'no';
-    const argsMax = commands[parsed.command]?.words.match(/[<[]/g)?.length ?? 0;
+    const argsMax = commands[parsed.command]?.argsUsage.match(/[<[]/g)?.length ?? 0;
     // After a key, v2 treats an unknown flag as another argument. Nothing after "--" is a flag.
     const literalArgCount = args.includes('--') ? args.length - args.indexOf('--') - 1 : 0;
-    const mayBeFlags = parsed.words.slice(0, parsed.words.length - literalArgCount);
+    const mayBeFlags = parsed.args.slice(0, parsed.args.length - literalArgCount);
     const looksLikeV3 =
-      parsed.words.length > argsMax || mayBeFlags.some((arg) => /^--?\w/.test(arg));
+      parsed.args.length > argsMax || mayBeFlags.some((arg) => /^--?\w/.test(arg));
     return looksLikeV3 ? 'command' : 'all';
   } catch {
     const { name } = findCommand(args);
@@ -89,29 +89,37 @@ function matchV2(args: readonly string[], mayUseBothApis = false): Match {
 }
 
 function matchV3(args: readonly string[], mayUseBothApis = false): Match {
-  if (findCommand(args, mayUseBothApis ? freeEtcdctl : etcdctl).name === '') return 'no';
+  if (findCommand(args, mayUseBothApis ? dualApiEtcdctl : etcdctl).name === '') return 'no';
   return parseV3(args, mayUseBothApis) === undefined ? 'command' : 'all';
 }
 
 function isValidV3Command(args: readonly string[]): boolean {
   const parsed = parseV3(args, true);
-  if (parsed === undefined || commandOf(parsed.name) === undefined) return false;
+  if (parsed === undefined || lookUpCommand(parsed.name) === undefined) return false;
   // v2 takes peer URLs as a second argument, whereas v3 takes them as a flag.
-  return !(parsed.name.startsWith('member ') && parsed.words.length > 1);
+  return !(parsed.name.startsWith('member ') && parsed.args.length > 1);
 }
 
 function parseV3(
   args: readonly string[],
   mayUseBothApis: boolean,
-): { readonly name: string; readonly words: readonly string[] } | undefined {
-  const commandSet = mayUseBothApis ? freeEtcdctl : etcdctl;
+): { readonly name: string; readonly args: readonly string[] } | undefined {
+  const commandSet = mayUseBothApis ? dualApiEtcdctl : etcdctl;
   const { name, rest } = findCommand(args, commandSet);
   try {
     return {
       name,
-      words: parseWords(rest, [...commandFlags(name), ...commandSet.globalFlags, helpFlag]).words,
+      args: parseArgs(rest, [...commandFlags(name), ...commandSet.globalFlags, helpFlag]).args,
     };
   } catch {
     return undefined;
   }
 }
+
+// Deprecated aliases for names that earlier releases exported.
+export {
+  /** @deprecated Use `selectApi`. */
+  selectApi as apiOf,
+  /** @deprecated Use `canFallBackToV3`. */
+  canFallBackToV3 as servesForV3,
+};

@@ -2,7 +2,7 @@
 // one request in flight, and evaluates the results as etcdctl does.
 import { randomBytes } from 'node:crypto';
 import { endOfPrefix } from '../v3/bytes.js';
-import { bytesOf } from '../command-line/bytes.js';
+import { toByteString } from '../command-line/bytes.js';
 import { Exit } from './exit.js';
 import type { Context } from './context.js';
 
@@ -23,13 +23,13 @@ const valueBytes = 1_024;
 const [latencySecondsMax, stddevSecondsMax, throughputRatioMin] = [0.5, 0.1, 0.9];
 
 export async function runCheckPerf(context: Context): Promise<void> {
-  const { flags, caller, io, limits, print } = context;
+  const { flags, caller, io, callOptions, print } = context;
   const loadName = flags.text('load');
   const load = loads[loadAliases.get(loadName) ?? loadName];
   if (load === undefined) throw new Exit('badFeature', `unknown load option ${loadName}`);
-  const prefix = bytesOf(flags.text('prefix'));
+  const prefix = toByteString(flags.text('prefix'));
   const range = { key: prefix, rangeEnd: endOfPrefix(prefix) };
-  const { kvs } = await caller.call('range', { ...range, limit: 1 }, limits);
+  const { kvs } = await caller.call('range', { ...range, limit: 1 }, callOptions);
   if (kvs.length > 0) {
     const advice = 'use another --prefix, or delete them';
     throw new Exit('invalidInput', `prefix "${flags.text('prefix')}" has keys: ${advice}`);
@@ -42,11 +42,11 @@ export async function runCheckPerf(context: Context): Promise<void> {
     print(`Compacted with revision ${revision}\n`);
   }
   for (const endpoint of flags.bool('auto-defrag') ? context.endpoints : []) {
-    await context.callerAt(endpoint).call('defragment', {}, { signal: io.signal });
+    await context.callerForEndpoint(endpoint).call('defragment', {}, { signal: io.signal });
     print(`Defragmented "${endpoint.name}"\n`);
   }
   io.signal.throwIfAborted();
-  const verdicts = judge(latencies, load.rate);
+  const verdicts = evaluatePerf(latencies, load.rate);
   const hasPassed = verdicts.every(({ ok }) => ok);
   print(verdicts.map(({ ok, text }) => `${ok ? 'PASS' : 'FAIL'}: ${text}\n`).join(''));
   print(hasPassed ? 'PASS\n' : 'FAIL\n');
@@ -82,7 +82,7 @@ async function runWriteLoad(
 }
 
 /** Checks throughput, maximum latency and standard deviation. `latencies` are in seconds. */
-export function judge(
+export function evaluatePerf(
   latencies: readonly number[],
   rate: number,
 ): readonly { readonly ok: boolean; readonly text: string }[] {

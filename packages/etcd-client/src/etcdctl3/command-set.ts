@@ -3,11 +3,11 @@
 import { commands, groups } from './command-table.js';
 import type { Command } from './command-table.js';
 import type { Flag } from './flags.js';
-import { freeGlobalFlags, globalFlags } from './global-flags.js';
+import { dualApiGlobalFlags, globalFlags } from './global-flags.js';
 
 export type CommandSet = {
   readonly program: string;
-  readonly about: string;
+  readonly description: string;
   readonly commands: Readonly<Record<string, Command>>;
   /** The first words of two-word commands, with their descriptions. */
   readonly groups: Readonly<Record<string, string>>;
@@ -16,11 +16,11 @@ export type CommandSet = {
 
 export const etcdctl: CommandSet = {
   program: 'etcdctl',
-  about: 'A command-line client for the etcd v3 API',
+  description: 'A command-line client for the etcd v3 API',
   commands,
   groups,
   globalFlags,
 };
 
 /** The command set of etcdctl while ETCDCTL_API is unset. */
-export const freeEtcdctl: CommandSet = { ...etcdctl, globalFlags: freeGlobalFlags };
+export const dualApiEtcdctl: CommandSet = { ...etcdctl, globalFlags: dualApiGlobalFlags };

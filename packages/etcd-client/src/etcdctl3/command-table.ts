@@ -4,9 +4,9 @@ import type { Flag } from './flags.js';
 
 export type Command = {
   /** The positional arguments, as help shows them. */
-  readonly words: string;
+  readonly argsUsage: string;
   readonly usage: string;
-  readonly more?: string;
+  readonly description?: string;
   readonly flags?: readonly Flag[];
 };
 
@@ -24,13 +24,13 @@ const passwordPrompt = flag(
 );
 
 export const commands = {
-  'alarm disarm': { words: '', usage: 'Clears all alarms' },
-  'alarm list': { words: '', usage: 'Lists all alarms' },
-  'auth disable': { words: '', usage: 'Disables authentication' },
-  'auth enable': { words: '', usage: 'Enables authentication' },
-  'auth status': { words: '', usage: 'Shows whether authentication is enabled' },
+  'alarm disarm': { argsUsage: '', usage: 'Clears all alarms' },
+  'alarm list': { argsUsage: '', usage: 'Lists all alarms' },
+  'auth disable': { argsUsage: '', usage: 'Disables authentication' },
+  'auth enable': { argsUsage: '', usage: 'Enables authentication' },
+  'auth status': { argsUsage: '', usage: 'Shows whether authentication is enabled' },
   'check perf': {
-    words: '[options]',
+    argsUsage: '[options]',
     usage: 'Runs a one-minute write load and checks throughput and latency',
     flags: [
       bool('auto-compact', 'compact the history after the test'),
@@ -44,12 +44,12 @@ export const commands = {
     ],
   },
   compaction: {
-    words: '[options] <revision>',
+    argsUsage: '[options] <revision>',
     usage: 'Discards the history before a revision',
     flags: [bool('physical', 'wait until the old revisions have been removed')],
   },
   defrag: {
-    words: '',
+    argsUsage: '',
     usage: 'Releases unused storage space on the members',
     flags: [
       cluster,
@@ -57,42 +57,42 @@ export const commands = {
     ],
   },
   del: {
-    words: '[options] <key> [range_end]',
+    argsUsage: '[options] <key> [range_end]',
     usage: 'Deletes a key or a range of keys',
     flags: [...rangeFlags, bool('prev-kv', 'print the deleted key-value pairs')],
   },
-  'downgrade cancel': { words: '', usage: 'Cancels a downgrade' },
+  'downgrade cancel': { argsUsage: '', usage: 'Cancels a downgrade' },
   'downgrade enable': {
-    words: '<TARGET_VERSION>',
+    argsUsage: '<TARGET_VERSION>',
     usage: 'Starts a downgrade, so that members of an older version (such as 3.5) can join',
   },
   'downgrade validate': {
-    words: '<TARGET_VERSION>',
+    argsUsage: '<TARGET_VERSION>',
     usage: 'Checks whether the cluster can be downgraded to a version',
   },
   elect: {
-    words: '<election-name> [proposal]',
+    argsUsage: '<election-name> [proposal]',
     usage: 'Campaigns in a leader election, or observes it',
     flags: [{ ...bool('listen', 'print the current leader without campaigning'), short: 'l' }],
   },
   'endpoint hashkv': {
-    words: '',
+    argsUsage: '',
     usage: "Prints the hash of each endpoint's key-value history",
     flags: [cluster, int('rev', 'hash up to this revision')],
   },
   'endpoint health': {
-    words: '',
+    argsUsage: '',
     usage: 'Checks the health of each endpoint',
     flags: [cluster],
   },
   'endpoint status': {
-    words: '',
+    argsUsage: '',
     usage: 'Prints the status of each endpoint',
-    more: 'The simple format has the same columns as --write-out=table.',
+    description: 'The simple format has the same columns as --write-out=table.',
     flags: [cluster],
   },
   get: {
-    words: '[options] <key> [range_end]',
+    argsUsage: '[options] <key> [range_end]',
     usage: 'Reads a key or a range of keys',
     flags: [
       text('consistency', 'l (linearizable) or s (serializable)', 'l'),
@@ -110,21 +110,21 @@ export const commands = {
       text('sort-by', 'sort field: CREATE, KEY, MODIFY, VALUE or VERSION'),
     ],
   },
-  'lease grant': { words: '<ttl>', usage: 'Creates a lease with a TTL in seconds' },
+  'lease grant': { argsUsage: '<ttl>', usage: 'Creates a lease with a TTL in seconds' },
   'lease keep-alive': {
-    words: '[options] <leaseID>',
+    argsUsage: '[options] <leaseID>',
     usage: 'Keeps a lease alive until interrupted',
     flags: [bool('once', 'renew the lease once and exit')],
   },
-  'lease list': { words: '', usage: 'Lists all leases' },
-  'lease revoke': { words: '<leaseID>', usage: 'Revokes a lease and deletes its keys' },
+  'lease list': { argsUsage: '', usage: 'Lists all leases' },
+  'lease revoke': { argsUsage: '<leaseID>', usage: 'Revokes a lease and deletes its keys' },
   'lease timetolive': {
-    words: '<leaseID> [options]',
+    argsUsage: '<leaseID> [options]',
     usage: 'Shows the remaining TTL of a lease',
     flags: [bool('keys', 'list the keys attached to the lease')],
   },
   lock: {
-    words: '<lockname> [-- exec-command arg1 arg2 ...]',
+    argsUsage: '<lockname> [-- exec-command arg1 arg2 ...]',
     usage: 'Holds a lock while a command runs, or until interrupted',
     flags: [
       flag(
@@ -136,7 +136,7 @@ export const commands = {
     ],
   },
   'make-mirror': {
-    words: '[options] <destination>',
+    argsUsage: '[options] <destination>',
     usage: 'Copies keys to another cluster, then keeps copying changes',
     flags: [
       text('dest-cacert', 'CA bundle for verifying the destination'),
@@ -150,32 +150,32 @@ export const commands = {
     ],
   },
   'member add': {
-    words: '<memberName> [options]',
+    argsUsage: '<memberName> [options]',
     usage: 'Adds a member to the cluster',
     flags: [bool('learner', 'add the member as a non-voting learner'), peerUrls],
   },
   'member list': {
-    words: '',
+    argsUsage: '',
     usage: 'Lists all members',
-    more:
+    description:
       'The simple format has these columns: ID, Status, Name, Peer Addrs, Client Addrs, Is ' +
       'Learner.',
   },
-  'member promote': { words: '<memberID>', usage: 'Promotes a learner to a voting member' },
-  'member remove': { words: '<memberID>', usage: 'Removes a member from the cluster' },
+  'member promote': { argsUsage: '<memberID>', usage: 'Promotes a learner to a voting member' },
+  'member remove': { argsUsage: '<memberID>', usage: 'Removes a member from the cluster' },
   'member update': {
-    words: '<memberID> [options]',
+    argsUsage: '<memberID> [options]',
     usage: 'Changes the peer URLs of a member',
     flags: [peerUrls],
   },
   'move-leader': {
-    words: '<transferee-member-id>',
+    argsUsage: '<transferee-member-id>',
     usage: 'Transfers leadership to another member',
   },
   put: {
-    words: '[options] <key> <value> (<value> can also be given from stdin)',
+    argsUsage: '[options] <key> <value> (<value> can also be given from stdin)',
     usage: 'Writes a key',
-    more: 'If the value starts with "-", put "--" in front of it: put <key> -- <value>',
+    description: 'If the value starts with "-", put "--" in front of it: put <key> -- <value>',
     flags: [
       bool('ignore-lease', "keep the key's current lease"),
       bool('ignore-value', "keep the key's current value"),
@@ -183,24 +183,24 @@ export const commands = {
       bool('prev-kv', 'print the previous key-value pair'),
     ],
   },
-  'role add': { words: '<role name>', usage: 'Adds a role' },
-  'role delete': { words: '<role name>', usage: 'Deletes a role' },
-  'role get': { words: '<role name>', usage: 'Shows the permissions of a role' },
+  'role add': { argsUsage: '<role name>', usage: 'Adds a role' },
+  'role delete': { argsUsage: '<role name>', usage: 'Deletes a role' },
+  'role get': { argsUsage: '<role name>', usage: 'Shows the permissions of a role' },
   'role grant-permission': {
-    words: '[options] <role name> <permission type> <key> [endkey]',
+    argsUsage: '[options] <role name> <permission type> <key> [endkey]',
     usage: 'Grants a role read, write or readwrite permission on keys',
     flags: rangeFlags,
   },
-  'role list': { words: '', usage: 'Lists all roles' },
+  'role list': { argsUsage: '', usage: 'Lists all roles' },
   'role revoke-permission': {
-    words: '<role name> <key> [endkey]',
+    argsUsage: '<role name> <key> [endkey]',
     usage: 'Revokes a permission from a role',
     flags: rangeFlags,
   },
   'snapshot restore': {
-    words: '<filename> [options]',
+    argsUsage: '<filename> [options]',
     usage: 'Restores a snapshot into the data directory of a member of a new cluster',
-    more:
+    description:
       "Run it once for each member, with that member's name and peer URLs. Use the same " +
       '--initial-cluster and --initial-cluster-token for all members.',
     flags: [
@@ -229,23 +229,23 @@ export const commands = {
       text('wal-dir', 'separate directory for the write-ahead log'),
     ],
   },
-  'snapshot save': { words: '<filename>', usage: 'Saves a snapshot of one member to a file' },
+  'snapshot save': { argsUsage: '<filename>', usage: 'Saves a snapshot of one member to a file' },
   'snapshot status': {
-    words: '<filename>',
+    argsUsage: '<filename>',
     usage: 'Shows the hash, revision, key count and size of a snapshot file',
-    more: 'The simple format has these columns: hash, revision, total keys, total size.',
+    description: 'The simple format has these columns: hash, revision, total keys, total size.',
   },
   txn: {
-    words: '[options]',
+    argsUsage: '[options]',
     usage: 'Runs several requests as one conditional transaction',
-    more:
+    description:
       'Reads three sections from standard input: comparisons such as mod("key") > "3", ' +
       'requests to run if all comparisons are true, and requests to run otherwise. An ' +
       'empty line ends each section.',
     flags: [{ ...bool('interactive', 'prompt for each section'), short: 'i' }],
   },
   'user add': {
-    words: '<user name or user:password> [options]',
+    argsUsage: '<user name or user:password> [options]',
     usage: 'Adds a user',
     flags: [
       passwordPrompt,
@@ -256,23 +256,23 @@ export const commands = {
       ),
     ],
   },
-  'user delete': { words: '<user name>', usage: 'Deletes a user' },
+  'user delete': { argsUsage: '<user name>', usage: 'Deletes a user' },
   'user get': {
-    words: '<user name> [options]',
+    argsUsage: '<user name> [options]',
     usage: 'Lists the roles of a user',
     flags: [bool('detail', 'also show the permissions of each role')],
   },
-  'user grant-role': { words: '<user name> <role name>', usage: 'Grants a role to a user' },
-  'user list': { words: '', usage: 'Lists all users' },
+  'user grant-role': { argsUsage: '<user name> <role name>', usage: 'Grants a role to a user' },
+  'user list': { argsUsage: '', usage: 'Lists all users' },
   'user passwd': {
-    words: '<user name> [options]',
+    argsUsage: '<user name> [options]',
     usage: 'Changes the password of a user',
     flags: [passwordPrompt],
   },
-  'user revoke-role': { words: '<user name> <role name>', usage: 'Revokes a role from a user' },
-  version: { words: '', usage: 'Prints the version of etcdctl' },
+  'user revoke-role': { argsUsage: '<user name> <role name>', usage: 'Revokes a role from a user' },
+  version: { argsUsage: '', usage: 'Prints the version of etcdctl' },
   watch: {
-    words: '[options] [key or prefix] [range_end] [--] [exec-command arg1 arg2 ...]',
+    argsUsage: '[options] [key or prefix] [range_end] [--] [exec-command arg1 arg2 ...]',
     usage: 'Watches keys for changes, and optionally runs a command for each event',
     flags: [
       {
@@ -302,12 +302,12 @@ export const groups: Readonly<Record<string, string>> = {
   user: 'Manages users',
 };
 
-export function commandOf(name: string): Command | undefined {
+export function lookUpCommand(name: string): Command | undefined {
   return Object.hasOwn(commands, name) ? commands[name as CommandName] : undefined;
 }
 
 export function commandFlags(name: string): readonly Flag[] {
-  return commandOf(name)?.flags ?? [];
+  return lookUpCommand(name)?.flags ?? [];
 }
 
 /** Whether the command runs without a server. */

@@ -1,7 +1,7 @@
 // Builds the connection settings of a v3 command (endpoints, TLS and credentials) from flags and
 // environment variables.
-import { dialMapFrom, dialVariable, errorMessage, readClientTls } from '@corral/kit';
-import { discover, splitUser } from '../command-line/connection.js';
+import { createDialMap, dialVariable, errorMessage, readClientTls } from '@corral/kit';
+import { discoverEndpoints, splitUser } from '../command-line/connection.js';
 import type { EtcdClientOptions } from '../client.js';
 import { Exit, badArguments } from './exit.js';
 import type { Io } from '../command-line/io.js';
@@ -12,25 +12,27 @@ export type Endpoint = { readonly name: string; readonly url: string };
 
 export type Connection = Omit<EtcdClientOptions, 'endpoints'>;
 
-export async function endpointsOf(flags: Flags, io: Io): Promise<readonly Endpoint[]> {
+export async function resolveEndpoints(flags: Flags, io: Io): Promise<readonly Endpoint[]> {
   const domain = flags.text('discovery-srv');
   if (domain !== '') {
-    const urls = await discover(domain, io.resolveSrv, flags.text('discovery-srv-name')).catch(
-      (error: unknown) => {
-        throw new Exit('error', errorMessage(error));
-      },
-    );
+    const urls = await discoverEndpoints(
+      domain,
+      io.resolveSrv,
+      flags.text('discovery-srv-name'),
+    ).catch((error: unknown) => {
+      throw new Exit('error', errorMessage(error));
+    });
     const isAllowed = (url: string): boolean =>
       url.startsWith('https:') || flags.bool('insecure-discovery');
     return urls.filter(isAllowed).map((url) => ({ name: url, url }));
   }
   const names = flags.text('endpoints').split(',');
-  const endpoints = names.map((name) => name.trim()).flatMap((name) => endpointOf(name, flags));
+  const endpoints = names.map((name) => name.trim()).flatMap((name) => parseEndpoint(name, flags));
   if (endpoints.length === 0) throw badArguments('no endpoint is specified');
   return endpoints;
 }
 
-export function endpointOf(name: string, flags: Flags): readonly Endpoint[] {
+export function parseEndpoint(name: string, flags: Flags): readonly Endpoint[] {
   if (name === '') return [];
   const usesTls =
     !flags.bool('insecure-transport') ||
@@ -39,13 +41,13 @@ export function endpointOf(name: string, flags: Flags): readonly Endpoint[] {
   return [{ name, url: name.includes('://') ? name : `${scheme}://${name}` }];
 }
 
-export async function connectionOf(flags: Flags, io: Io): Promise<Connection> {
+export async function readConnectionOptions(flags: Flags, io: Io): Promise<Connection> {
   const options = {
     timeoutMs: flags.duration('command-timeout'),
     dialTimeoutMs: flags.duration('dial-timeout'),
-    dialMap: dialMapFrom(io.environment[dialVariable]),
+    dialMap: createDialMap(io.environment[dialVariable]),
     takesAnyCertificate: flags.bool('insecure-skip-tls-verify'),
-    ...tlsOf(
+    ...readTlsOptions(
       io,
       (name) => flags.text(name),
       (name) => flags.isGiven(name),
@@ -62,7 +64,7 @@ export async function connectionOf(flags: Flags, io: Io): Promise<Connection> {
 }
 
 /** `flagValue` returns the value of the `cacert`, `cert` or `key` flag. */
-export function tlsOf(
+export function readTlsOptions(
   io: Io,
   flagValue: (name: string) => string,
   isGiven: (name: string) => boolean,

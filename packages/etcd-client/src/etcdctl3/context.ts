@@ -11,17 +11,17 @@ import type { Io } from '../command-line/io.js';
 export type Context = Display & {
   readonly io: Io;
   readonly flags: Flags;
-  readonly words: readonly string[];
+  readonly args: readonly string[];
   /** The number of arguments before `--`, or undefined if there is no `--`. */
-  readonly wordsBeforeDashes: number | undefined;
+  readonly argsLenAtDash: number | undefined;
   readonly endpoints: readonly Endpoint[];
   /** True if Corral set the endpoints. A command that needs a specific member then finds that member itself. */
-  readonly choosesMember: boolean;
+  readonly mayChooseMember: boolean;
   /** Set for user, role and auth commands while ETCDCTL_API is unset. */
   readonly both: BothAccounts | undefined;
   readonly caller: Etcd3Caller;
   /** Returns a caller that uses only the given endpoint. */
-  readonly callerAt: (endpoint: Endpoint) => Etcd3Caller;
+  readonly callerForEndpoint: (endpoint: Endpoint) => Etcd3Caller;
   /** The signal and timeout for a short-running command. */
-  readonly limits: CallOptions;
+  readonly callOptions: CallOptions;
 };

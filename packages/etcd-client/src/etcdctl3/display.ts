@@ -3,7 +3,7 @@
 import type { MessageType, ResponseHeader, Sparse, keyValue, MessageOf } from '@corral/etcd3';
 import { Exit } from './exit.js';
 import { goJson } from './go-json.js';
-import { hexOf, quoted } from './go-text.js';
+import { formatHex, quote } from './go-text.js';
 
 type KeyValue = MessageOf<typeof keyValue>;
 
@@ -14,18 +14,18 @@ export type OutputFormat = (typeof outputFormats)[number];
  * For each supported format, a function that renders the complete output as a byte string.
  * Requesting any other format is an error.
  */
-export type Answer = Partial<Readonly<Record<OutputFormat, () => string>>>;
+export type Renderers = Partial<Readonly<Record<OutputFormat, () => string>>>;
 
 export type Display = {
-  readonly form: OutputFormat;
+  readonly format: OutputFormat;
   /** Prints a byte string (one character per byte). */
   readonly print: (text: string) => void;
-  readonly show: (renderers: Answer) => void;
+  readonly show: (renderers: Renderers) => void;
   /** Formats a key and its value as the lines of the simple format. */
-  readonly pair: (kv: KeyValue, valueOnly?: boolean) => string;
+  readonly formatKeyValue: (kv: KeyValue, valueOnly?: boolean) => string;
 };
 
-export function displayOf(
+export function createDisplay(
   formatName: string,
   isHex: boolean,
   write: (bytes: Uint8Array) => void,
@@ -35,9 +35,9 @@ export function displayOf(
   const print = (text: string): void => {
     if (text !== '') write(Buffer.from(text, 'latin1'));
   };
-  const formatBytes = isHex ? hexOf : (bytes: string): string => bytes;
+  const formatBytes = isHex ? formatHex : (bytes: string): string => bytes;
   return {
-    form: format,
+    format,
     print,
     show: (renderers) => {
       const render = renderers[format];
@@ -46,26 +46,26 @@ export function displayOf(
       }
       print(render());
     },
-    pair: ({ key, value }, valueOnly = false) =>
+    formatKeyValue: ({ key, value }, valueOnly = false) =>
       `${valueOnly ? '' : `${formatBytes(key)}\n`}${formatBytes(value)}\n`,
   };
 }
 
 /** Returns the JSON and protobuf renderers, which every message supports. */
-export function messageForms<T extends object>(
+export function messageRenderers<T extends object>(
   type: MessageType<T>,
   message: T,
-): Required<Pick<Answer, 'json' | 'protobuf'>> {
+): Required<Pick<Renderers, 'json' | 'protobuf'>> {
   return {
     json: () => `${goJson(type, message as Sparse<T>)}\n`,
     protobuf: () => type.encode(message as Sparse<T>).toString('latin1'),
   };
 }
 
-export function tableForms(
+export function tableRenderers(
   headers: readonly string[],
   rows: readonly (readonly string[])[],
-): Required<Pick<Answer, 'simple' | 'table'>> {
+): Required<Pick<Renderers, 'simple' | 'table'>> {
   return {
     simple: () => rows.map((row) => `${row.join(', ')}\n`).join(''),
     table: () => renderTable(headers, rows),
@@ -94,7 +94,7 @@ function center(text: string, width: number): string {
 
 /** Formats one line of the `fields` format. Strings are quoted as in Go. */
 export function fieldLine(name: string, value: string | number | bigint | boolean): string {
-  return `"${name}" : ${typeof value === 'string' ? quoted(value) : String(value)}\n`;
+  return `"${name}" : ${typeof value === 'string' ? quote(value) : String(value)}\n`;
 }
 
 export function headerFields(header: ResponseHeader | undefined): string {
@@ -106,7 +106,7 @@ export function headerFields(header: ResponseHeader | undefined): string {
   );
 }
 
-export function pairFields(kv: KeyValue, prefix = ''): string {
+export function keyValueFields(kv: KeyValue, prefix = ''): string {
   return (
     fieldLine(`${prefix}Key`, kv.key) +
     fieldLine(`${prefix}CreateRevision`, kv.createRevision) +

@@ -1,24 +1,24 @@
 // The `downgrade` commands, which validate, enable or cancel a downgrade to an older version.
 import { rpcs } from '@corral/etcd3';
 import type { Context } from './context.js';
-import { messageForms } from './display.js';
+import { messageRenderers } from './display.js';
 import { badArguments } from './exit.js';
 
 const actions = { validate: 0, enable: 1, cancel: 2 };
 
 export function runDowngrade(action: keyof typeof actions): (context: Context) => Promise<void> {
-  return async ({ words, caller, limits, show }) => {
-    const [version = ''] = words;
+  return async ({ args, caller, callOptions, show }) => {
+    const [version = ''] = args;
     if (action !== 'cancel') {
-      if (words.length === 0) throw badArguments('TARGET_VERSION not provided');
-      if (words.length > 1) throw badArguments('too many arguments');
+      if (args.length === 0) throw badArguments('TARGET_VERSION not provided');
+      if (args.length > 1) throw badArguments('too many arguments');
       if (version === '') throw badArguments('target version not provided');
     }
     const request = { action: actions[action], version: action === 'cancel' ? '' : version };
-    const response = await caller.call('downgrade', request, limits);
+    const response = await caller.call('downgrade', request, callOptions);
     show({
       simple: () => `Downgrade ${action} success, cluster version ${response.version}\n`,
-      ...messageForms(rpcs.downgrade.response, response),
+      ...messageRenderers(rpcs.downgrade.response, response),
     });
   };
 }

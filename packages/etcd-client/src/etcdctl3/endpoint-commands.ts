@@ -3,25 +3,27 @@
 import { failures, rpcs } from '@corral/etcd3';
 import { isEtcd3Failure } from '../v3/errors.js';
 import type { ResponseOf } from '../v3/caller.js';
-import { endpointOf } from './connect.js';
+import { parseEndpoint } from './connect.js';
 import type { Endpoint } from './connect.js';
 import { errorText } from '../command-line/error-text.js';
 import { Exit, badArguments } from './exit.js';
 import type { Context } from './context.js';
-import { fieldLine, headerFields, messageForms, tableForms } from './display.js';
-import { memberIdOf, onlyWord } from './flags.js';
-import { goJson, jsonText } from './go-json.js';
-import { durationText, sizeText } from './go-text.js';
+import { fieldLine, headerFields, messageRenderers, tableRenderers } from './display.js';
+import { parseMemberId, requireSingleArg } from './flags.js';
+import { goJson, goJsonString } from './go-json.js';
+import { formatGoDuration, formatSize } from './go-text.js';
 
 /** Returns the configured endpoints or, with --cluster, those of all members. */
 async function targetEndpoints(context: Context): Promise<readonly Endpoint[]> {
-  const { flags, caller, endpoints, limits } = context;
+  const { flags, caller, endpoints, callOptions } = context;
   if (!flags.bool('cluster')) return endpoints;
-  const { members } = await caller.call('memberList', {}, limits).catch((error: unknown) => {
+  const { members } = await caller.call('memberList', {}, callOptions).catch((error: unknown) => {
     const reason = errorText(error);
     throw new Exit('error', `failed to fetch endpoints from etcd cluster member list: ${reason}`);
   });
-  return members.flatMap(({ clientUrls }) => clientUrls.flatMap((url) => endpointOf(url, flags)));
+  return members.flatMap(({ clientUrls }) =>
+    clientUrls.flatMap((url) => parseEndpoint(url, flags)),
+  );
 }
 
 type Health = {
@@ -32,10 +34,10 @@ type Health = {
 };
 
 export async function runEndpointHealth(context: Context): Promise<void> {
-  const { form, io, show } = context;
+  const { format, io, show } = context;
   const endpoints = await targetEndpoints(context);
   const results = await Promise.all(endpoints.map((endpoint) => checkHealth(context, endpoint)));
-  if (form === 'simple') {
+  if (format === 'simple') {
     for (const { endpoint, error, took } of results) {
       const status =
         error === ''
@@ -48,7 +50,7 @@ export async function runEndpointHealth(context: Context): Promise<void> {
       return [endpoint, String(health), took, error];
     });
     show({
-      table: tableForms(['endpoint', 'health', 'took', 'error'], rows).table,
+      table: tableRenderers(['endpoint', 'health', 'took', 'error'], rows).table,
       fields: () =>
         results
           .map(({ endpoint, health, took, error }) => {
@@ -69,22 +71,22 @@ export async function runEndpointHealth(context: Context): Promise<void> {
 
 /** An endpoint is healthy if it serves a quorum read and has no active alarm. */
 async function checkHealth(context: Context, endpoint: Endpoint): Promise<Health> {
-  const { limits } = context;
-  const caller = context.callerAt(endpoint);
+  const { callOptions } = context;
+  const caller = context.callerForEndpoint(endpoint);
   const startedAt = caller.clock.now();
   let error = '';
   try {
-    await caller.call('range', { key: 'health' }, limits).catch((readError: unknown) => {
+    await caller.call('range', { key: 'health' }, callOptions).catch((readError: unknown) => {
       // A "permission denied" error also comes after the quorum round, so it counts as healthy.
       if (!isEtcd3Failure(readError, failures.permissionDenied)) throw readError;
     });
-    const { alarms } = await caller.call('alarm', {}, limits);
+    const { alarms } = await caller.call('alarm', {}, callOptions);
     const names = alarms.map(({ alarm }) => alarmNames[alarm] ?? alarm);
     if (names.length > 0) error = `Active Alarm(s): ${names.join(', ')}`;
   } catch (cause) {
     error = errorText(cause);
   }
-  const took = durationText(caller.clock.now() - startedAt);
+  const took = formatGoDuration(caller.clock.now() - startedAt);
   return { endpoint: endpoint.name, health: error === '', took, error };
 }
 
@@ -93,7 +95,7 @@ async function queryEachEndpoint<T>(
   context: Context,
   query: (endpoint: Endpoint) => Promise<T>,
   describeFailure: (endpoint: string) => string,
-): Promise<{ readonly answers: readonly T[]; readonly failure: string | undefined }> {
+): Promise<{ readonly results: readonly T[]; readonly failure: string | undefined }> {
   const results: T[] = [];
   let failure: string | undefined;
   for (const endpoint of await targetEndpoints(context)) {
@@ -104,27 +106,27 @@ async function queryEachEndpoint<T>(
       context.io.stderr(`${describeFailure(endpoint.name)} (${failure})\n`);
     }
   }
-  return { answers: results, failure };
+  return { results, failure };
 }
 
 export async function runEndpointStatus(context: Context): Promise<void> {
-  const { limits, show } = context;
-  const { answers: results, failure } = await queryEachEndpoint(
+  const { callOptions, show } = context;
+  const { results, failure } = await queryEachEndpoint(
     context,
     async (endpoint) => ({
       endpoint: endpoint.name,
-      status: await context.callerAt(endpoint).call('status', {}, limits),
+      status: await context.callerForEndpoint(endpoint).call('status', {}, callOptions),
     }),
     (endpoint) => `Failed to get the status of endpoint ${endpoint}`,
   );
   const rows = results.map(({ endpoint, status }) => [endpoint, ...statusCells(status)]);
   show({
-    ...tableForms(['endpoint', ...statusHeaders], rows),
+    ...tableRenderers(['endpoint', ...statusHeaders], rows),
     fields: () =>
       results.map(({ endpoint, status }) => `${statusFields(status, endpoint)}\n`).join(''),
     json: () =>
       jsonArray(results, ({ endpoint, status }) => {
-        return `{"Endpoint":${jsonText(endpoint)},"Status":${goJson(rpcs.status.response, status)}}`;
+        return `{"Endpoint":${goJsonString(endpoint)},"Status":${goJson(rpcs.status.response, status)}}`;
       }),
   });
   if (failure !== undefined) throw new Exit('error');
@@ -154,11 +156,11 @@ function statusCells(status: ResponseOf<'status'>): readonly string[] {
     (status.header?.memberId ?? 0n).toString(16),
     status.version,
     status.storageVersion,
-    sizeText(dbSize),
-    sizeText(dbSizeInUse),
+    formatSize(dbSize),
+    formatSize(dbSizeInUse),
     `${100 - Math.floor((dbSizeInUse * 100) / (dbSize || 1))}%`,
     // Go prints a quota of -1 (no quota) as the largest unsigned integer.
-    sizeText(dbSizeQuota < 0 ? 2 ** 64 : dbSizeQuota),
+    formatSize(dbSizeQuota < 0 ? 2 ** 64 : dbSizeQuota),
     String(status.leader === status.header?.memberId),
     String(status.isLearner),
     String(status.raftTerm),
@@ -191,18 +193,18 @@ function statusFields(status: ResponseOf<'status'>, endpoint: string): string {
 }
 
 export async function runEndpointHashKv(context: Context): Promise<void> {
-  const { flags, limits, show } = context;
+  const { flags, callOptions, show } = context;
   const revision = flags.int('rev');
-  const { answers: results, failure } = await queryEachEndpoint(
+  const { results, failure } = await queryEachEndpoint(
     context,
     async (endpoint) => ({
       endpoint: endpoint.name,
-      hash: await context.callerAt(endpoint).call('hashKv', { revision }, limits),
+      hash: await context.callerForEndpoint(endpoint).call('hashKv', { revision }, callOptions),
     }),
     (endpoint) => `Failed to get the hash of endpoint ${endpoint}`,
   );
   show({
-    ...tableForms(
+    ...tableRenderers(
       ['endpoint', 'hash', 'hash_revision'],
       results.map(({ endpoint, hash }) => [endpoint, String(hash.hash), String(hash.hashRevision)]),
     ),
@@ -216,7 +218,7 @@ export async function runEndpointHashKv(context: Context): Promise<void> {
         .join(''),
     json: () =>
       jsonArray(results, ({ endpoint, hash }) => {
-        return `{"Endpoint":${jsonText(endpoint)},"HashKV":${goJson(rpcs.hashKv.response, hash)}}`;
+        return `{"Endpoint":${goJsonString(endpoint)},"HashKV":${goJson(rpcs.hashKv.response, hash)}}`;
       }),
   });
   if (failure !== undefined) throw new Exit('error', failure);
@@ -234,7 +236,7 @@ export async function runDefrag(context: Context): Promise<void> {
   const { failure } = await queryEachEndpoint(
     context,
     async (endpoint) => {
-      await context.callerAt(endpoint).call('defragment', {}, context.limits);
+      await context.callerForEndpoint(endpoint).call('defragment', {}, context.callOptions);
       context.print(`Finished defragmenting etcd member[${endpoint.name}]\n`);
     },
     (endpoint) => `Failed to defragment etcd member[${endpoint}]`,
@@ -245,18 +247,18 @@ export async function runDefrag(context: Context): Promise<void> {
 const alarmNames = ['NONE', 'NOSPACE', 'CORRUPT'];
 
 export async function runAlarmList(context: Context): Promise<void> {
-  if (context.words.length > 0) throw badArguments('alarm list command accepts no arguments');
-  showAlarms(context, await context.caller.call('alarm', {}, context.limits));
+  if (context.args.length > 0) throw badArguments('alarm list command accepts no arguments');
+  showAlarms(context, await context.caller.call('alarm', {}, context.callOptions));
 }
 
 /** Disarms each active alarm with a separate request. */
 export async function runAlarmDisarm(context: Context): Promise<void> {
-  const { words, caller, limits } = context;
-  if (words.length > 0) throw badArguments('alarm disarm command accepts no arguments');
-  const response = await caller.call('alarm', {}, limits);
+  const { args, caller, callOptions } = context;
+  if (args.length > 0) throw badArguments('alarm disarm command accepts no arguments');
+  const response = await caller.call('alarm', {}, callOptions);
   const alarms = [];
   for (const alarm of response.alarms) {
-    alarms.push(...(await caller.call('alarm', { ...alarm, action: 2 }, limits)).alarms);
+    alarms.push(...(await caller.call('alarm', { ...alarm, action: 2 }, callOptions)).alarms);
   }
   showAlarms(context, { ...response, alarms });
 }
@@ -275,7 +277,7 @@ function showAlarms({ show }: Context, response: ResponseOf<'alarm'>): void {
           return `${fieldLine('MemberID', memberId)}"AlarmType" : ${alarmNames[alarm] ?? alarm}\n\n`;
         })
         .join(''),
-    ...messageForms(rpcs.alarm.response, response),
+    ...messageRenderers(rpcs.alarm.response, response),
   });
 }
 
@@ -283,27 +285,31 @@ function showAlarms({ show }: Context, response: ResponseOf<'alarm'>): void {
  * Returns the leader's advertised client URLs. The endpoints that Corral sets may belong to a proxy
  * or to members that are down.
  */
-async function leaderEndpoints({ flags, caller, limits }: Context): Promise<readonly Endpoint[]> {
-  const { members } = await caller.call('memberList', { linearizable: true }, limits);
-  const { leader } = await caller.call('status', {}, limits);
+async function leaderEndpoints({
+  flags,
+  caller,
+  callOptions,
+}: Context): Promise<readonly Endpoint[]> {
+  const { members } = await caller.call('memberList', { linearizable: true }, callOptions);
+  const { leader } = await caller.call('status', {}, callOptions);
   const urls = members.find(({ id }) => id === leader)?.clientUrls ?? [];
-  return urls.flatMap((url) => endpointOf(url, flags));
+  return urls.flatMap((url) => parseEndpoint(url, flags));
 }
 
 export async function runMoveLeader(context: Context): Promise<void> {
-  const { words, limits, show } = context;
-  const arg = onlyWord(words, 'move-leader command needs 1 argument');
-  const targetId = memberIdOf(arg, (reason) => reason);
-  const endpoints = context.choosesMember ? await leaderEndpoints(context) : context.endpoints;
+  const { args, callOptions, show } = context;
+  const arg = requireSingleArg(args, 'move-leader command needs 1 argument');
+  const targetId = parseMemberId(arg, (reason) => reason);
+  const endpoints = context.mayChooseMember ? await leaderEndpoints(context) : context.endpoints;
   for (const endpoint of endpoints) {
-    const caller = context.callerAt(endpoint);
-    const { header, leader } = await caller.call('status', {}, limits);
+    const caller = context.callerForEndpoint(endpoint);
+    const { header, leader } = await caller.call('status', {}, callOptions);
     if (header?.memberId !== leader) continue;
-    const response = await caller.call('moveLeader', { targetId }, limits);
+    const response = await caller.call('moveLeader', { targetId }, callOptions);
     const [from, to] = [leader, targetId].map((id) => id.toString(16));
     show({
       simple: () => `Leadership transferred from ${from} to ${to}\n`,
-      ...messageForms(rpcs.moveLeader.response, response),
+      ...messageRenderers(rpcs.moveLeader.response, response),
     });
     return;
   }

@@ -2,9 +2,9 @@
 // (-n) form, and "--" ends them. Error messages match the original (Go packages spf13/pflag and
 // strconv).
 import { parseGoBoolean, parseGoDuration } from '@corral/kit';
-import { textOf } from '../command-line/bytes.js';
+import { fromByteString } from '../command-line/bytes.js';
 import { Exit, badArguments } from './exit.js';
-import { unquoted } from './go-text.js';
+import { unquote } from './go-text.js';
 
 export type FlagKind = 'bool' | 'text' | 'int' | 'duration';
 
@@ -76,25 +76,24 @@ export class Flags {
   }
 }
 
-export type Parsed = {
+export type ParsedArgs = {
   readonly flags: Flags;
-  readonly words: readonly string[];
-  readonly wordsBeforeDashes: number | undefined;
+  readonly args: readonly string[];
+  readonly argsLenAtDash: number | undefined;
 };
 
 /** Throws `UsageExit` for an unknown flag or an invalid value. */
-export function parseWords(argv: readonly string[], definitions: readonly Flag[]): Parsed {
+export function parseArgs(argv: readonly string[], definitions: readonly Flag[]): ParsedArgs {
   const flags = new Flags(definitions);
   const args: string[] = [];
   const remaining = [...argv];
   for (let arg = remaining.shift(); arg !== undefined; arg = remaining.shift()) {
-    if (arg === '--')
-      return { flags, words: [...args, ...remaining], wordsBeforeDashes: args.length };
+    if (arg === '--') return { flags, args: [...args, ...remaining], argsLenAtDash: args.length };
     if (arg.startsWith('--')) readLong(arg, remaining, definitions, flags);
     else if (arg.startsWith('-') && arg !== '-') readShort(arg, remaining, definitions, flags);
     else args.push(arg);
   }
-  return { flags, words: args, wordsBeforeDashes: undefined };
+  return { flags, args, argsLenAtDash: undefined };
 }
 
 function readLong(
@@ -166,13 +165,13 @@ function invalidSyntaxMessage(parser: string, value: string): string {
 }
 
 /** Parses a decimal integer. On failure, throws the `Exit` that `toError` builds from the reason. */
-export function decimalOf(arg: string, toError: (reason: string) => Exit): number {
+export function parseDecimal(arg: string, toError: (reason: string) => Exit): number {
   if (/^[+-]?\d+$/.test(arg)) return Number(arg);
   throw toError(invalidSyntaxMessage('ParseInt', arg));
 }
 
 /** Parses a hexadecimal lease ID. */
-export function leaseIdOf(arg: string, label = 'lease ID arg'): bigint {
+export function parseLeaseId(arg: string, label = 'lease ID arg'): bigint {
   const [, sign, digits] = /^([+-]?)([0-9a-f]{1,16})$/i.exec(arg) ?? [];
   if (digits === undefined) {
     throw badArguments(
@@ -184,7 +183,7 @@ export function leaseIdOf(arg: string, label = 'lease ID arg'): bigint {
 }
 
 /** Returns `args` if there are exactly `count` of them, and throws `message` otherwise. */
-export function exactly(
+export function requireArgCount(
   args: readonly string[],
   count: number,
   message: string,
@@ -193,15 +192,15 @@ export function exactly(
   return args;
 }
 
-export function onlyWord(args: readonly string[], message: string): string {
-  return exactly(args, 1, message)[0] ?? '';
+export function requireSingleArg(args: readonly string[], message: string): string {
+  return requireArgCount(args, 1, message)[0] ?? '';
 }
 
 /**
  * Parses a hexadecimal member ID. On failure, throws an `Exit` with the message that `formatError`
  * builds from the reason.
  */
-export function memberIdOf(
+export function parseMemberId(
   arg: string,
   formatError = (reason: string): string => `bad member ID arg (${reason}), expecting ID in Hex`,
 ): bigint {
@@ -217,10 +216,10 @@ export function memberIdOf(
 export function splitLine(line: string): readonly string[] {
   const tokens = line.match(/"(?:[^"\\]|\\.)*"|'[^']*'|[^'"\s]\S*[^'"\s]?/g) ?? [];
   return tokens.map((token) => {
-    if (token.startsWith("'")) return textOf(token.slice(1, -1));
-    if (!token.startsWith('"')) return textOf(token);
-    const bytes = unquoted(token);
+    if (token.startsWith("'")) return fromByteString(token.slice(1, -1));
+    if (!token.startsWith('"')) return fromByteString(token);
+    const bytes = unquote(token);
     if (bytes === undefined) throw new Exit('invalidInput', 'invalid syntax');
-    return textOf(bytes);
+    return fromByteString(bytes);
   });
 }

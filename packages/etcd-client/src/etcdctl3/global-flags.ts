@@ -1,5 +1,5 @@
 // The flags that all v3 commands accept, and their environment variables.
-import { isMarked } from '@corral/kit';
+import { isSetByCorral } from '@corral/kit';
 import { bool, flag, int, text } from './flags.js';
 import type { Flag, Flags } from './flags.js';
 
@@ -40,7 +40,7 @@ export const globalFlags: readonly Flag[] = [
 ];
 
 /** While ETCDCTL_API is unset, --username (the v2 spelling of --user) works too. */
-export const freeGlobalFlags: readonly Flag[] = [
+export const dualApiGlobalFlags: readonly Flag[] = [
   ...globalFlags,
   { ...text('username', 'alias for --user'), short: 'u' },
 ];
@@ -63,7 +63,7 @@ export function conflictingVariable(
     .filter(({ name }) => flags.isGiven(name))
     .map(({ name }) => toVariableName(name))
     .find((variable) => {
-      return environment[variable] !== undefined && !isMarked(variable, environment);
+      return environment[variable] !== undefined && !isSetByCorral(variable, environment);
     });
 }
 
@@ -71,7 +71,7 @@ export function conflictingVariable(
  * Copies --username or ETCDCTL_USERNAME, the v2 spellings, into --user. Returns the environment
  * without ETCDCTL_USERNAME.
  */
-export function readUsername(
+export function applyV2Username(
   flags: Flags,
   { ETCDCTL_USERNAME: variable = '', ...rest }: Readonly<Record<string, string | undefined>>,
 ): Readonly<Record<string, string | undefined>> {
@@ -84,7 +84,7 @@ export function readUsername(
  * Sets the flags that the command line omits from their environment variables. Returns the
  * unrecognized ETCDCTL_ variables.
  */
-export function readVariables(
+export function applyVariables(
   flags: Flags,
   environment: Readonly<Record<string, string | undefined>>,
 ): readonly string[] {

@@ -42,7 +42,7 @@ function encodeValue(field: Field, value: unknown): string {
     case 'bytes':
       return `"${Buffer.from(value as string, 'latin1').toString('base64')}"`;
     case 'text':
-      return jsonText(value as string);
+      return goJsonString(value as string);
     case 'message':
       return encodeObject((field.message as () => MessageTable)(), value as object);
     default:
@@ -51,7 +51,7 @@ function encodeValue(field: Field, value: unknown): string {
 }
 
 /** Quotes a JSON string as Go does, and returns it as a byte string. */
-export function jsonText(text: string): string {
+export function goJsonString(text: string): string {
   const escaped = JSON.stringify(text).replace(/[<>&]/g, (character) => {
     return `\\u00${character.charCodeAt(0).toString(16)}`;
   });

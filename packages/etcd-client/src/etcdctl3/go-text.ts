@@ -14,7 +14,7 @@ const escapes: Readonly<Record<string, string>> = {
 };
 
 /** Quotes bytes like Go's `%q`, escaping everything that is not printable. */
-export function quoted(bytes: string): string {
+export function quote(bytes: string): string {
   const text = bytes.replace(
     /([\u00c2-\u00df][\u0080-\u00bf]|[\u00e0-\u00ef][\u0080-\u00bf]{2}|[\u00f0-\u00f4][\u0080-\u00bf]{3})|[^]/g,
     (match, multibyte?: string) => {
@@ -47,7 +47,7 @@ const bytesByEscapeLetter = new Map(
 );
 
 /** Returns the bytes of a double-quoted Go string, or undefined if `text` is not one. */
-export function unquoted(text: string): string | undefined {
+export function unquote(text: string): string | undefined {
   if (!quotedStringPattern.test(text)) return undefined;
   return text
     .slice(1, -1)
@@ -65,18 +65,18 @@ export function unquoted(text: string): string | undefined {
 }
 
 /** Formats bytes as `--hex` prints them. */
-export function hexOf(bytes: string): string {
+export function formatHex(bytes: string): string {
   return Array.from(bytes, hexEscape).join('');
 }
 
 /** Formats a short duration as Go does, for example `2.345678ms`. */
-export function durationText(ms: number): string {
+export function formatGoDuration(ms: number): string {
   const [value, unit] = ms >= 1_000 ? [ms / 1_000, 's'] : ms >= 1 ? [ms, 'ms'] : [ms * 1_000, 'µs'];
   return `${Number(value.toFixed(unit === 'µs' ? 3 : 6))}${unit}`;
 }
 
 /** Formats a human-readable size, such as `33 kB` or `1.2 MB`. */
-export function sizeText(bytes: number): string {
+export function formatSize(bytes: number): string {
   if (bytes < 10) return `${bytes} B`;
   const power = Math.min(6, Math.floor(Math.log10(bytes) / 3));
   const value = Math.floor((bytes / 1_000 ** power) * 10 + 0.5) / 10;

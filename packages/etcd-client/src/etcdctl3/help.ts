@@ -7,12 +7,12 @@ import type { Flag } from './flags.js';
 /** The etcd version whose commands and flags are implemented here. */
 export const version = '3.6.14';
 
-export function globalHelp({ program, about, ...commandSet }: CommandSet = etcdctl): string {
+export function globalHelp({ program, description, ...commandSet }: CommandSet = etcdctl): string {
   const rows = Object.entries(commandSet.commands).map(
     ([name, { usage }]) => [name, usage] as const,
   );
   return [
-    section('NAME', `\t${program} - ${about}\n`),
+    section('NAME', `\t${program} - ${description}\n`),
     section('USAGE', `\t${program} [flags]\n`),
     section('VERSION', `\t${version}\n`),
     section('COMMANDS', formatColumns(rows, '\t')),
@@ -26,14 +26,14 @@ export function helpText(name: string, commandSet: CommandSet = etcdctl): string
   const commands = new Map<string, Command>(Object.entries(commandSet.commands));
   const group = groups[name];
   const {
-    words,
+    argsUsage,
     usage,
-    more,
+    description,
     flags = [],
   } = commands.get(name) ?? {
-    words: '<subcommand>',
+    argsUsage: '<subcommand>',
     usage: group ?? '',
-    more: undefined,
+    description: undefined,
   };
   const subcommands = [...commands].flatMap(([command, { usage: summary }]) => {
     return command.startsWith(`${name} `)
@@ -44,9 +44,9 @@ export function helpText(name: string, commandSet: CommandSet = etcdctl): string
     section('NAME', `\t${name} - ${usage}\n`),
     section(
       'USAGE',
-      `\t${program} ${[name, words, '[flags]'].filter((part) => part !== '').join(' ')}\n`,
+      `\t${program} ${[name, argsUsage, '[flags]'].filter((part) => part !== '').join(' ')}\n`,
     ),
-    ...(more === undefined ? [] : [section('DESCRIPTION', `\t${more}\n`)]),
+    ...(description === undefined ? [] : [section('DESCRIPTION', `\t${description}\n`)]),
     ...(subcommands.length === 0 ? [] : [section('COMMANDS', formatColumns(subcommands, '\t'))]),
     section('OPTIONS', formatOptions([...flags, createHelpFlag(name.split(' ').at(-1) ?? name)])),
     section('GLOBAL OPTIONS', formatOptions(globalFlags)),

@@ -3,32 +3,32 @@
 import { rpcs } from '@corral/etcd3';
 import { endOfPrefix } from '../v3/bytes.js';
 import type { RequestOf, ResponseOf } from '../v3/caller.js';
-import { bytesOf } from '../command-line/bytes.js';
+import { toByteString } from '../command-line/bytes.js';
 import { Exit, badArguments } from './exit.js';
 import type { Context } from './context.js';
-import type { Answer, Display } from './display.js';
-import { fieldLine, headerFields, messageForms, pairFields } from './display.js';
-import { decimalOf, leaseIdOf, onlyWord } from './flags.js';
+import type { Renderers, Display } from './display.js';
+import { fieldLine, headerFields, messageRenderers, keyValueFields } from './display.js';
+import { parseDecimal, parseLeaseId, requireSingleArg } from './flags.js';
 import type { Flags } from './flags.js';
 
-type CommandArgs = { readonly flags: Flags; readonly words: readonly string[] };
+type CommandArgs = { readonly flags: Flags; readonly args: readonly string[] };
 
 const openEnd = '\0';
 
 export async function runPut(context: Context): Promise<void> {
   const request = putRequest(await withValueFromStdin(context));
-  const response = await context.caller.call('put', request, context.limits);
-  context.show(putAnswer(response, context));
+  const response = await context.caller.call('put', request, context.callOptions);
+  context.show(putRenderers(response, context));
 }
 
 /** Appends standard input as the value if only the key is given. */
-async function withValueFromStdin({ flags, words: args, io }: Context): Promise<CommandArgs> {
-  if (args.length !== 1 || flags.bool('ignore-value')) return { flags, words: args };
+async function withValueFromStdin({ flags, args, io }: Context): Promise<CommandArgs> {
+  if (args.length !== 1 || flags.bool('ignore-value')) return { flags, args };
   const value = await io.readInput();
-  return { flags, words: value === '' ? args : [...args, value] };
+  return { flags, args: value === '' ? args : [...args, value] };
 }
 
-export function putRequest({ flags, words: args }: CommandArgs): RequestOf<'put'> {
+export function putRequest({ flags, args }: CommandArgs): RequestOf<'put'> {
   const [key, value] = args;
   const ignoreValue = flags.bool('ignore-value');
   if (ignoreValue && value !== undefined) {
@@ -38,42 +38,43 @@ export function putRequest({ flags, words: args }: CommandArgs): RequestOf<'put'
     throw badArguments('put command needs 1 argument and input from stdin or 2 arguments');
   }
   return {
-    key: bytesOf(key),
-    value: bytesOf(value ?? ''),
-    lease: leaseIdOf(flags.text('lease'), 'lease ID'),
+    key: toByteString(key),
+    value: toByteString(value ?? ''),
+    lease: parseLeaseId(flags.text('lease'), 'lease ID'),
     prevKv: flags.bool('prev-kv'),
     ignoreValue,
     ignoreLease: flags.bool('ignore-lease'),
   };
 }
 
-export function putAnswer(response: ResponseOf<'put'>, { pair }: Display): Answer {
+export function putRenderers(response: ResponseOf<'put'>, { formatKeyValue }: Display): Renderers {
   const { prevKv, header } = response;
   return {
-    simple: () => `OK\n${prevKv === undefined ? '' : pair(prevKv)}`,
-    fields: () => headerFields(header) + (prevKv === undefined ? '' : pairFields(prevKv, 'Prev')),
-    ...messageForms(rpcs.put.response, response),
+    simple: () => `OK\n${prevKv === undefined ? '' : formatKeyValue(prevKv)}`,
+    fields: () =>
+      headerFields(header) + (prevKv === undefined ? '' : keyValueFields(prevKv, 'Prev')),
+    ...messageRenderers(rpcs.put.response, response),
   };
 }
 
 export async function runGet(context: Context): Promise<void> {
   const { flags } = context;
-  const response = await context.caller.call('range', rangeRequest(context), context.limits);
+  const response = await context.caller.call('range', rangeRequest(context), context.callOptions);
   const valueOnly = flags.bool('print-value-only');
-  if (valueOnly && context.form !== 'simple') {
+  if (valueOnly && context.format !== 'simple') {
     throw badArguments('print-value-only is only for `--write-out=simple`');
   }
-  if (flags.bool('count-only') && context.form === 'fields') {
+  if (flags.bool('count-only') && context.format === 'fields') {
     context.print(fieldLine('Count', response.count));
     return;
   }
-  context.show(rangeAnswer(response, context, valueOnly));
+  context.show(rangeRenderers(response, context, valueOnly));
 }
 
 const sortOrders = ['', 'ASCEND', 'DESCEND'];
 const sortTargets = ['KEY', 'VERSION', 'CREATE', 'MODIFY', 'VALUE'];
 
-export function rangeRequest({ flags, words: args }: CommandArgs): RequestOf<'range'> {
+export function rangeRequest({ flags, args }: CommandArgs): RequestOf<'range'> {
   if (args.length === 0) {
     throw badArguments(
       'get command needs one argument as key and an optional argument as range_end',
@@ -82,7 +83,7 @@ export function rangeRequest({ flags, words: args }: CommandArgs): RequestOf<'ra
   const consistency = flags.text('consistency');
   const sortOrder = sortOrders.indexOf(flags.text('order').toUpperCase());
   const sortTarget = sortTargets.indexOf(flags.text('sort-by').toUpperCase() || 'KEY');
-  const range = parseRange({ flags, words: args });
+  const range = parseRange({ flags, args });
   if (!['l', 's'].includes(consistency)) {
     throw new Exit('badFeature', `unknown consistency flag "${consistency}"`);
   }
@@ -104,56 +105,63 @@ export function rangeRequest({ flags, words: args }: CommandArgs): RequestOf<'ra
   };
 }
 
-export function rangeAnswer(
+export function rangeRenderers(
   response: ResponseOf<'range'>,
-  { pair }: Display,
+  { formatKeyValue }: Display,
   valueOnly = false,
-): Answer {
+): Renderers {
   const { kvs, more, count, header } = response;
   return {
-    simple: () => kvs.map((kv) => pair(kv, valueOnly)).join(''),
+    simple: () => kvs.map((kv) => formatKeyValue(kv, valueOnly)).join(''),
     fields: () =>
       headerFields(header) +
-      kvs.map((kv) => pairFields(kv)).join('') +
+      kvs.map((kv) => keyValueFields(kv)).join('') +
       fieldLine('More', more) +
       fieldLine('Count', count),
-    ...messageForms(rpcs.range.response, response),
+    ...messageRenderers(rpcs.range.response, response),
   };
 }
 
 export async function runDel(context: Context): Promise<void> {
-  const response = await context.caller.call('deleteRange', deleteRequest(context), context.limits);
-  context.show(deleteAnswer(response, context));
+  const response = await context.caller.call(
+    'deleteRange',
+    deleteRequest(context),
+    context.callOptions,
+  );
+  context.show(deleteRenderers(response, context));
 }
 
-export function deleteRequest({ flags, words: args }: CommandArgs): RequestOf<'deleteRange'> {
+export function deleteRequest({ flags, args }: CommandArgs): RequestOf<'deleteRange'> {
   if (args.length === 0 || args.length > 2) {
     throw badArguments(
       'del command needs one argument as key and an optional argument as range_end',
     );
   }
-  return { ...parseRange({ flags, words: args }), prevKv: flags.bool('prev-kv') };
+  return { ...parseRange({ flags, args }), prevKv: flags.bool('prev-kv') };
 }
 
-export function deleteAnswer(response: ResponseOf<'deleteRange'>, { pair }: Display): Answer {
+export function deleteRenderers(
+  response: ResponseOf<'deleteRange'>,
+  { formatKeyValue }: Display,
+): Renderers {
   const { deleted, prevKvs, header } = response;
   return {
-    simple: () => `${deleted}\n${prevKvs.map((kv) => pair(kv)).join('')}`,
+    simple: () => `${deleted}\n${prevKvs.map((kv) => formatKeyValue(kv)).join('')}`,
     fields: () =>
       headerFields(header) +
       fieldLine('Deleted', deleted) +
-      prevKvs.map((kv) => pairFields(kv, 'Prev')).join(''),
-    ...messageForms(rpcs.deleteRange.response, response),
+      prevKvs.map((kv) => keyValueFields(kv, 'Prev')).join(''),
+    ...messageRenderers(rpcs.deleteRange.response, response),
   };
 }
 
 /** Builds the range from a key, a key and a range end, or a key with --prefix or --from-key. */
-function parseRange({ flags, words: args }: CommandArgs): {
+function parseRange({ flags, args }: CommandArgs): {
   readonly key: string;
   readonly rangeEnd?: string;
 } {
   const [isPrefix, isFromKey] = [flags.bool('prefix'), flags.bool('from-key')];
-  const [key = '', end] = args.map(bytesOf);
+  const [key = '', end] = args.map(toByteString);
   if (isPrefix && isFromKey) {
     throw badArguments('`--prefix` and `--from-key` cannot be set at the same time, choose one');
   }
@@ -168,14 +176,14 @@ function parseRange({ flags, words: args }: CommandArgs): {
 }
 
 export async function runCompaction({
-  words: args,
+  args,
   flags,
   caller,
-  limits,
+  callOptions,
   print,
 }: Context): Promise<void> {
-  const arg = onlyWord(args, 'compaction command needs 1 argument');
-  const revision = decimalOf(arg, (reason) => new Exit('error', reason));
-  await caller.call('compact', { revision, physical: flags.bool('physical') }, limits);
+  const arg = requireSingleArg(args, 'compaction command needs 1 argument');
+  const revision = parseDecimal(arg, (reason) => new Exit('error', reason));
+  await caller.call('compact', { revision, physical: flags.bool('physical') }, callOptions);
   print(`compacted revision ${revision}\n`);
 }

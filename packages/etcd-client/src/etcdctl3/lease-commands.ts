@@ -5,16 +5,16 @@ import { responseHeader } from '@corral/etcd3';
 import { errorText } from '../command-line/error-text.js';
 import { Exit, badArguments } from './exit.js';
 import type { Context } from './context.js';
-import type { Answer } from './display.js';
-import { fieldLine, headerFields, messageForms } from './display.js';
-import { decimalOf, leaseIdOf, onlyWord } from './flags.js';
+import type { Renderers } from './display.js';
+import { fieldLine, headerFields, messageRenderers } from './display.js';
+import { parseDecimal, parseLeaseId, requireSingleArg } from './flags.js';
 import { goJsonFields } from './go-json.js';
 
-export async function runLeaseGrant({ words: args, caller, limits, show }: Context): Promise<void> {
-  const arg = onlyWord(args, 'lease grant command needs TTL argument');
-  const requestedTtl = decimalOf(arg, (reason) => badArguments(`bad TTL (${reason})`));
+export async function runLeaseGrant({ args, caller, callOptions, show }: Context): Promise<void> {
+  const arg = requireSingleArg(args, 'lease grant command needs TTL argument');
+  const requestedTtl = parseDecimal(arg, (reason) => badArguments(`bad TTL (${reason})`));
   const response = await caller
-    .call('leaseGrant', { ttl: requestedTtl }, limits)
+    .call('leaseGrant', { ttl: requestedTtl }, callOptions)
     .catch((error: unknown) => {
       throw new Exit('error', `failed to grant lease (${errorText(error)})`);
     });
@@ -30,25 +30,20 @@ export async function runLeaseGrant({ words: args, caller, limits, show }: Conte
   });
 }
 
-export async function runLeaseRevoke({
-  words: args,
-  caller,
-  limits,
-  show,
-}: Context): Promise<void> {
+export async function runLeaseRevoke({ args, caller, callOptions, show }: Context): Promise<void> {
   const id = parseLeaseIdArg(args, 'lease revoke command needs 1 argument');
-  const response = await caller.call('leaseRevoke', { id }, limits).catch((error: unknown) => {
+  const response = await caller.call('leaseRevoke', { id }, callOptions).catch((error: unknown) => {
     throw new Exit('error', `failed to revoke lease (${errorText(error)})`);
   });
   show({
     simple: () => `lease ${formatLeaseId(id)} revoked\n`,
     fields: () => headerFields(response.header),
-    ...messageForms(rpcs.leaseRevoke.response, response),
+    ...messageRenderers(rpcs.leaseRevoke.response, response),
   });
 }
 
 export async function runLeaseTimeToLive(context: Context): Promise<void> {
-  const { words: args, flags, show } = context;
+  const { args, flags, show } = context;
   const id = parseLeaseIdArg(args, 'lease timetolive command needs lease ID as argument');
   const withKeys = flags.bool('keys');
   const response = await callLeaseRpc(context, 'leaseTimeToLive', { id, keys: withKeys });
@@ -91,14 +86,14 @@ export async function runLeaseList(context: Context): Promise<void> {
 
 /** Renews the lease until it expires or is revoked, or a single time with --once. */
 export async function runLeaseKeepAlive(context: Context): Promise<void> {
-  const { words: args, flags, caller, io, form, print, show } = context;
+  const { args, flags, caller, io, format, print, show } = context;
   const id = parseLeaseIdArg(args, 'lease keep-alive command needs lease ID as argument');
   while (!io.signal.aborted) {
     const response = await callLeaseRpc(context, 'leaseKeepAlive', { id });
     const { ttl, header } = response;
     if (ttl === 0) {
       if (flags.bool('once')) throw new Exit('badConnection', failures.leaseNotFound.message);
-      if (form === 'simple') print(`lease ${formatLeaseId(id)} expired or revoked.\n`);
+      if (format === 'simple') print(`lease ${formatLeaseId(id)} expired or revoked.\n`);
       return;
     }
     show({
@@ -113,17 +108,17 @@ export async function runLeaseKeepAlive(context: Context): Promise<void> {
 
 /** Calls a lease RPC and exits with `badConnection` if it fails, as these commands do in the original. */
 async function callLeaseRpc<Name extends 'leaseTimeToLive' | 'leaseLeases' | 'leaseKeepAlive'>(
-  { caller, limits }: Context,
+  { caller, callOptions }: Context,
   name: Name,
   request: Parameters<typeof caller.call<Name>>[1],
 ): ReturnType<typeof caller.call<Name>> {
-  return caller.call(name, request, limits).catch((error: unknown) => {
+  return caller.call(name, request, callOptions).catch((error: unknown) => {
     throw new Exit('badConnection', errorText(error));
   });
 }
 
 function parseLeaseIdArg(args: readonly string[], message: string): bigint {
-  return leaseIdOf(onlyWord(args, message));
+  return parseLeaseId(requireSingleArg(args, message));
 }
 
 /** In the JSON of these responses, the header's fields appear at the top level. */
@@ -131,9 +126,9 @@ function leaseRenderers<T extends { readonly header: ResponseHeader | undefined 
   type: MessageType<T>,
   response: T,
   fields: Readonly<Record<string, string | number | bigint>>,
-): Required<Pick<Answer, 'json' | 'protobuf'>> {
+): Required<Pick<Renderers, 'json' | 'protobuf'>> {
   return {
-    ...messageForms(type, response),
+    ...messageRenderers(type, response),
     json: () => {
       const leaseFields = Object.entries(fields).map(([name, value]) => `"${name}":${value}`);
       return `{${[...goJsonFields(responseHeader, response.header), ...leaseFields].join(',')}}\n`;

@@ -1,22 +1,22 @@
 // The `lock` and `elect` commands. Both wait in a queue of keys attached to leases, using the same
 // protocol as other etcd clients.
-import { rawTextBytes } from '@corral/kit';
+import { encodeRawText } from '@corral/kit';
 import { endOfPrefix } from '../v3/bytes.js';
 import { Lease } from '../v3/lease.js';
-import { queueUp } from '../v3/lock.js';
+import { enqueueAndWait } from '../v3/lock.js';
 import { waitForChange } from '../v3/watch.js';
-import { bytesOf, textOf } from '../command-line/bytes.js';
+import { toByteString, fromByteString } from '../command-line/bytes.js';
 import { Exit, badArguments } from './exit.js';
 import type { Context } from './context.js';
-import { rangeAnswer } from './key-commands.js';
-import { endText, startFailure } from './program-end.js';
+import { rangeRenderers } from './key-commands.js';
+import { formatExitStatus, formatExecError } from './program-end.js';
 
 /** The exit code if the program was killed by a signal. */
 const killedExitCode = 255;
 
 export async function runLock(context: Context): Promise<void> {
-  const { words, flags, io } = context;
-  const [name, ...program] = words;
+  const { args, flags, io } = context;
+  const [name, ...program] = args;
   if (name === undefined) {
     throw badArguments('lock takes a lock name argument and an optional command to execute');
   }
@@ -24,20 +24,20 @@ export async function runLock(context: Context): Promise<void> {
   await withQueueHead(context, request, async ({ key, createRevision }, lease) => {
     if (program.length === 0) return holdUntilSignal(context, key, lease, 'session expired');
     const variables = {
-      ETCD_LOCK_KEY: textOf(key),
+      ETCD_LOCK_KEY: fromByteString(key),
       ETCD_LOCK_REV: String(createRevision),
     };
     const code = await io.runProgram(program, { variables }).catch((error: unknown) => {
-      throw new Exit('error', startFailure(program[0] ?? '', error));
+      throw new Exit('error', formatExecError(program[0] ?? '', error));
     });
-    if (code !== 0) throw new Exit(code > 0 ? code : killedExitCode, endText(code));
+    if (code !== 0) throw new Exit(code > 0 ? code : killedExitCode, formatExitStatus(code));
   });
 }
 
 export async function runElect(context: Context): Promise<void> {
-  const { words, flags } = context;
-  const [name, proposal] = words;
-  if (name === undefined || words.length > 2) {
+  const { args, flags } = context;
+  const [name, proposal] = args;
+  if (name === undefined || args.length > 2) {
     throw badArguments('elect takes one election name argument and an optional proposal argument');
   }
   const isListener = flags.bool('listen');
@@ -55,14 +55,14 @@ export async function runElect(context: Context): Promise<void> {
 async function withQueueHead(
   { caller, io }: Context,
   request: { readonly name: string; readonly value?: string; readonly ttlSeconds: number },
-  use: (queueEntry: Awaited<ReturnType<typeof queueUp>>, lease: Lease) => Promise<void>,
+  use: (queueEntry: Awaited<ReturnType<typeof enqueueAndWait>>, lease: Lease) => Promise<void>,
 ): Promise<void> {
   const lease = await Lease.grant(caller, request.ttlSeconds, io.signal);
   try {
     const waitSignal = AbortSignal.any([io.signal, lease.lost]);
     const { name, value = '' } = request;
-    const entry = { name: rawTextBytes(name), value: rawTextBytes(value), lease };
-    const queueEntry = await queueUp(caller, entry, waitSignal);
+    const entry = { name: encodeRawText(name), value: encodeRawText(value), lease };
+    const queueEntry = await enqueueAndWait(caller, entry, waitSignal);
     waitSignal.throwIfAborted();
     await use(queueEntry, lease);
   } finally {
@@ -72,12 +72,12 @@ async function withQueueHead(
 }
 
 async function holdUntilSignal(
-  { caller, io, limits, show, ...context }: Context,
+  { caller, io, callOptions, show, ...context }: Context,
   key: string,
   lease: Lease,
   leaseLostMessage: string,
 ): Promise<void> {
-  show(rangeAnswer(await caller.call('range', { key }, limits), { ...context, show }));
+  show(rangeRenderers(await caller.call('range', { key }, callOptions), { ...context, show }));
   const stopSignal = AbortSignal.any([io.signal, lease.lost]);
   await new Promise<void>((resolve) => {
     if (stopSignal.aborted) resolve();
@@ -88,16 +88,16 @@ async function holdUntilSignal(
 
 /** Prints the leader, which is the first key in the queue, whenever the leader or its value changes. */
 async function observe(context: Context, name: string): Promise<void> {
-  const { caller, io, limits, show } = context;
-  const prefix = `${bytesOf(name)}/`;
+  const { caller, io, callOptions, show } = context;
+  const prefix = `${toByteString(name)}/`;
   const range = { key: prefix, rangeEnd: endOfPrefix(prefix) };
   const oldestKeyRequest = { ...range, sortTarget: 2, sortOrder: 1, limit: 1 };
   let printedRevision = 0;
   try {
     for (;;) {
-      const response = await caller.call('range', oldestKeyRequest, limits);
+      const response = await caller.call('range', oldestKeyRequest, callOptions);
       const revision = response.kvs[0]?.modRevision ?? 0;
-      if (revision !== 0 && revision !== printedRevision) show(rangeAnswer(response, context));
+      if (revision !== 0 && revision !== printedRevision) show(rangeRenderers(response, context));
       printedRevision = revision;
       const startRevision = (response.header?.revision ?? 0) + 1;
       await waitForChange(caller, { ...range, startRevision }, io.signal);

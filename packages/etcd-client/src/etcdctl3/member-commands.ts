@@ -1,35 +1,35 @@
 // The `member` commands: add, remove, update, promote and list.
 import { rpcs } from '@corral/etcd3';
 import type { Member, ResponseHeader } from '@corral/etcd3';
-import { bytesOf } from '../command-line/bytes.js';
+import { toByteString } from '../command-line/bytes.js';
 import { Exit, badArguments } from './exit.js';
 import type { Context } from './context.js';
-import { fieldLine, headerFields, messageForms, tableForms } from './display.js';
-import { memberIdOf, onlyWord } from './flags.js';
-import { quoted } from './go-text.js';
+import { fieldLine, headerFields, messageRenderers, tableRenderers } from './display.js';
+import { parseMemberId, requireSingleArg } from './flags.js';
+import { quote } from './go-text.js';
 
-export async function runMemberList({ caller, limits, show }: Context): Promise<void> {
-  const response = await caller.call('memberList', { linearizable: true }, limits);
+export async function runMemberList({ caller, callOptions, show }: Context): Promise<void> {
+  const response = await caller.call('memberList', { linearizable: true }, callOptions);
   const headers = ['ID', 'Status', 'Name', 'Peer Addrs', 'Client Addrs', 'Is Learner'];
   const rows = response.members.map(({ id, name, peerUrls, clientUrls, isLearner }) => [
     id.toString(16),
     name === '' ? 'unstarted' : 'started',
-    bytesOf(name),
+    toByteString(name),
     peerUrls.join(','),
     clientUrls.join(','),
     String(isLearner),
   ]);
   show({
-    ...tableForms(headers, rows),
+    ...tableRenderers(headers, rows),
     fields: () => headerFields(response.header) + response.members.map(memberFields).join(''),
-    ...messageForms(rpcs.memberList.response, response),
+    ...messageRenderers(rpcs.memberList.response, response),
   });
 }
 
 function memberFields({ id, name, peerUrls, clientUrls, isLearner }: Member): string {
   return [
     fieldLine('ID', id),
-    fieldLine('Name', bytesOf(name)),
+    fieldLine('Name', toByteString(name)),
     ...peerUrls.map((url) => fieldLine('PeerURL', url)),
     ...clientUrls.map((url) => fieldLine('ClientURL', url)),
     fieldLine('IsLearner', isLearner),
@@ -38,11 +38,11 @@ function memberFields({ id, name, peerUrls, clientUrls, isLearner }: Member): st
 }
 
 export async function runMemberAdd({
-  words: args,
+  args,
   flags,
   caller,
-  limits,
-  form,
+  callOptions,
+  format,
   print,
   show,
 }: Context): Promise<void> {
@@ -55,13 +55,13 @@ export async function runMemberAdd({
   }
   const peerUrls = parsePeerUrls(flags.text('peer-urls'));
   const request = { peerUrls, isLearner: flags.bool('learner') };
-  const response = await caller.call('memberAdd', request, limits);
+  const response = await caller.call('memberAdd', request, callOptions);
   const addedId = response.member?.id ?? 0n;
   show({
     simple: () => formatResult(addedId, response.header, 'added to'),
-    ...messageForms(rpcs.memberAdd.response, response),
+    ...messageRenderers(rpcs.memberAdd.response, response),
   });
-  if (form !== 'simple') return;
+  if (format !== 'simple') return;
   const cluster = response.members.flatMap((member) =>
     member.peerUrls.map((url) => `${member.id === addedId ? name : member.name}=${url}`),
   );
@@ -72,47 +72,42 @@ export async function runMemberAdd({
     ETCD_INITIAL_CLUSTER_STATE: 'existing',
   };
   const lines = Object.entries(settings).map(
-    ([variable, value]) => `${variable}=${quoted(bytesOf(value))}\n`,
+    ([variable, value]) => `${variable}=${quote(toByteString(value))}\n`,
   );
   print(`\n${lines.join('')}`);
 }
 
-export async function runMemberRemove({
-  words: args,
-  caller,
-  limits,
-  show,
-}: Context): Promise<void> {
+export async function runMemberRemove({ args, caller, callOptions, show }: Context): Promise<void> {
   const id = parseMemberIdArg(args);
-  const response = await caller.call('memberRemove', { id }, limits);
+  const response = await caller.call('memberRemove', { id }, callOptions);
   show({
     simple: () => formatResult(id, response.header, 'removed from'),
-    ...messageForms(rpcs.memberRemove.response, response),
+    ...messageRenderers(rpcs.memberRemove.response, response),
   });
 }
 
 export async function runMemberUpdate(context: Context): Promise<void> {
-  const { words: args, flags, caller, limits, show } = context;
+  const { args, flags, caller, callOptions, show } = context;
   const id = parseMemberIdArg(args);
   const peerUrls = parsePeerUrls(flags.text('peer-urls'));
-  const response = await caller.call('memberUpdate', { id, peerUrls }, limits);
+  const response = await caller.call('memberUpdate', { id, peerUrls }, callOptions);
   show({
     simple: () => formatResult(id, response.header, 'updated in'),
-    ...messageForms(rpcs.memberUpdate.response, response),
+    ...messageRenderers(rpcs.memberUpdate.response, response),
   });
 }
 
 export async function runMemberPromote({
-  words: args,
+  args,
   caller,
-  limits,
+  callOptions,
   show,
 }: Context): Promise<void> {
   const id = parseMemberIdArg(args);
-  const response = await caller.call('memberPromote', { id }, limits);
+  const response = await caller.call('memberPromote', { id }, callOptions);
   show({
     simple: () => formatResult(id, response.header, 'promoted in'),
-    ...messageForms(rpcs.memberPromote.response, response),
+    ...messageRenderers(rpcs.memberPromote.response, response),
   });
 }
 
@@ -124,7 +119,7 @@ function formatResult(id: bigint, header: ResponseHeader | undefined, action: st
 }
 
 function parseMemberIdArg(args: readonly string[]): bigint {
-  return memberIdOf(onlyWord(args, 'member ID is not provided'));
+  return parseMemberId(requireSingleArg(args, 'member ID is not provided'));
 }
 
 /** Validates the URLs here, because a server would accept and store an invalid one. */

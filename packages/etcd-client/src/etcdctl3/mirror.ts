@@ -1,13 +1,13 @@
 // The `make-mirror` command. It copies all keys at one revision and then replays every change, with
 // the changes of each revision in one transaction.
-import { rangeOf } from '../v3/bytes.js';
+import { toKeyRange } from '../v3/bytes.js';
 import { Etcd3Caller } from '../v3/caller.js';
 import type { RequestOf } from '../v3/caller.js';
 import { watchResponses } from '../v3/watch.js';
-import { bytesOf } from '../command-line/bytes.js';
-import { tlsOf } from './connect.js';
+import { toByteString } from '../command-line/bytes.js';
+import { readTlsOptions } from './connect.js';
 import { Exit, badArguments } from './exit.js';
-import { onlyWord } from './flags.js';
+import { requireSingleArg } from './flags.js';
 import type { Context } from './context.js';
 
 const keysPerPage = 1_000;
@@ -16,8 +16,8 @@ const txnOperationsMax = 128;
 const reportIntervalMs = 30_000;
 
 export async function runMakeMirror(context: Context): Promise<void> {
-  const { words, flags, io, caller, print } = context;
-  const destination = onlyWord(words, 'make-mirror takes one destination argument');
+  const { args, flags, io, caller, print } = context;
+  const destination = requireSingleArg(args, 'make-mirror takes one destination argument');
   if (flags.bool('no-dest-prefix') && flags.text('dest-prefix') !== '') {
     throw badArguments(
       '`--dest-prefix` and `--no-dest-prefix` cannot be set at the same time, choose one',
@@ -27,7 +27,7 @@ export async function runMakeMirror(context: Context): Promise<void> {
   const scheme = usesTls || !flags.bool('dest-insecure-transport') ? 'https' : 'http';
   const destinationCaller = new Etcd3Caller({
     endpoints: [destination.includes('://') ? destination : `${scheme}://${destination}`],
-    ...tlsOf(
+    ...readTlsOptions(
       io,
       (name) => flags.text(`dest-${name}`),
       () => false,
@@ -52,11 +52,11 @@ async function mirror(
   onCopied: (count: number) => void,
 ): Promise<void> {
   const prefix = flags.text('prefix');
-  const sourcePrefix = bytesOf(prefix);
-  const range = rangeOf({ prefix: Buffer.from(sourcePrefix, 'latin1') });
+  const sourcePrefix = toByteString(prefix);
+  const range = toKeyRange({ prefix: Buffer.from(sourcePrefix, 'latin1') });
   const destinationPrefix = flags.bool('no-dest-prefix')
     ? ''
-    : bytesOf(flags.text('dest-prefix') || prefix);
+    : toByteString(flags.text('dest-prefix') || prefix);
   const toDestinationKey = (key: string): string =>
     destinationPrefix + key.slice(sourcePrefix.length);
   const { signal } = io;

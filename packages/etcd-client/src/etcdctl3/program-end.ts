@@ -22,14 +22,14 @@ const signalDescriptions = [
 ];
 
 /** `code` is a nonzero result of `Io.runProgram`. */
-export function endText(code: number): string {
+export function formatExitStatus(code: number): string {
   return code > 0
     ? `exit status ${code}`
     : `signal: ${signalDescriptions[-code] ?? `signal ${-code}`}`;
 }
 
 /** Formats the reason why a program could not be started. */
-export function startFailure(program: string, error: unknown): string {
+export function formatExecError(program: string, error: unknown): string {
   const code = systemErrorCode(error);
   if (code === 'ENOENT' && !program.includes('/')) {
     return `exec: "${program}": executable file not found in $PATH`;

@@ -1,26 +1,26 @@
 // Runs one v3 etcdctl command (ETCDCTL_API=3) against a cluster. Messages and exit codes match the
 // original.
-import { isMarked, nearestName } from '@corral/kit';
+import { isSetByCorral, nearestName } from '@corral/kit';
 import { failures } from '@corral/etcd3';
 import { BothAccounts } from '../both-apis/both-accounts.js';
 import { Etcd3Caller } from '../v3/caller.js';
 import { isEtcd3Failure } from '../v3/errors.js';
 import { runCheckPerf } from './check-perf.js';
-import { etcdctl, freeEtcdctl } from './command-set.js';
+import { etcdctl, dualApiEtcdctl } from './command-set.js';
 import type { CommandSet } from './command-set.js';
-import { commandFlags, commandOf, commands, isOffline } from './command-table.js';
+import { commandFlags, lookUpCommand, commands, isOffline } from './command-table.js';
 import type { CommandName } from './command-table.js';
-import { connectionOf, endpointsOf } from './connect.js';
-import { errorText, reasonsOf } from '../command-line/error-text.js';
+import { readConnectionOptions, resolveEndpoints } from './connect.js';
+import { errorText, formatEndpointErrors } from '../command-line/error-text.js';
 import { Exit, exitCodes } from './exit.js';
 import type { Context } from './context.js';
 import type { Io } from '../command-line/io.js';
-import { displayOf } from './display.js';
+import { createDisplay } from './display.js';
 import { runDowngrade } from './downgrade.js';
 import * as endpoints from './endpoint-commands.js';
 import { findCommand } from './find-command.js';
-import { UsageExit, parseWords } from './flags.js';
-import { conflictingVariable, helpFlag, readUsername, readVariables } from './global-flags.js';
+import { UsageExit, parseArgs } from './flags.js';
+import { conflictingVariable, helpFlag, applyV2Username, applyVariables } from './global-flags.js';
 import { globalHelp, helpText, version } from './help.js';
 import * as keys from './key-commands.js';
 import * as leases from './lease-commands.js';
@@ -110,21 +110,21 @@ export async function runEtcdctl3(argv: readonly string[], io: Io): Promise<numb
   }
 }
 
-function selectCommandSet({ isFree }: Io): CommandSet {
-  return isFree === true ? freeEtcdctl : etcdctl;
+function selectCommandSet({ mayUseBothApis }: Io): CommandSet {
+  return mayUseBothApis === true ? dualApiEtcdctl : etcdctl;
 }
 
 async function run(name: string, rest: readonly string[], io: Io): Promise<void> {
-  const parsed = parseWords(rest, [
+  const parsed = parseArgs(rest, [
     ...commandFlags(name),
     ...selectCommandSet(io).globalFlags,
     helpFlag,
   ]);
-  const { flags, words } = parsed;
-  if (commandOf(name) === undefined) {
-    const [arg = ''] = words;
+  const { flags, args } = parsed;
+  if (lookUpCommand(name) === undefined) {
+    const [arg = ''] = args;
     if (name === '' && arg !== '' && arg !== 'help') throw unknownCommandError(arg);
-    const topic = findCommand(words.slice(1)).name;
+    const topic = findCommand(args.slice(1)).name;
     io.stdout(name === '' && topic === '' ? globalHelp() : helpText(name === '' ? topic : name));
     return;
   }
@@ -139,13 +139,14 @@ async function run(name: string, rest: readonly string[], io: Io): Promise<void>
     io.stderr(`conflicting environment variable "${conflict}" ${problem}\n`);
     throw new Exit('error');
   }
-  const environment = io.isFree === true ? readUsername(flags, io.environment) : io.environment;
-  for (const variable of readVariables(flags, environment)) {
+  const environment =
+    io.mayUseBothApis === true ? applyV2Username(flags, io.environment) : io.environment;
+  for (const variable of applyVariables(flags, environment)) {
     io.stderr(`Warning: unrecognized variable ${variable} is ignored\n`);
   }
-  const display = displayOf(flags.text('write-out'), flags.bool('hex'), io.stdout);
-  const connection = await connectionOf(flags, io);
-  const resolvedEndpoints = await endpointsOf(flags, io);
+  const display = createDisplay(flags.text('write-out'), flags.bool('hex'), io.stdout);
+  const connection = await readConnectionOptions(flags, io);
+  const resolvedEndpoints = await resolveEndpoints(flags, io);
   const callers: Etcd3Caller[] = [];
   const createCaller = (urls: readonly string[]): Etcd3Caller => {
     const caller = new Etcd3Caller({ ...connection, endpoints: urls });
@@ -153,7 +154,7 @@ async function run(name: string, rest: readonly string[], io: Io): Promise<void>
     return caller;
   };
   const urls = resolvedEndpoints.map(({ url }) => url);
-  const usesBothApis = io.isFree === true && /^(user|role|auth) /.test(name);
+  const usesBothApis = io.mayUseBothApis === true && /^(user|role|auth) /.test(name);
   using both = usesBothApis
     ? new BothAccounts('v3', { ...connection, endpoints: urls }, io)
     : undefined;
@@ -162,13 +163,13 @@ async function run(name: string, rest: readonly string[], io: Io): Promise<void>
     ...parsed,
     io,
     endpoints: resolvedEndpoints,
-    choosesMember:
-      isMarked('ETCDCTL_ENDPOINTS', environment) &&
+    mayChooseMember:
+      isSetByCorral('ETCDCTL_ENDPOINTS', environment) &&
       flags.text('endpoints') === environment['ETCDCTL_ENDPOINTS'],
     both,
     caller: createCaller(urls),
-    callerAt: ({ url }) => createCaller([url]),
-    limits: { signal: io.signal },
+    callerForEndpoint: ({ url }) => createCaller([url]),
+    callOptions: { signal: io.signal },
   };
   try {
     await handlers[name as CommandName](context);
@@ -200,7 +201,7 @@ function reportError(error: unknown, io: Io): number {
     return error.exitCode;
   }
   io.stderr(`Error: ${errorText(error)}\n`);
-  for (const reason of reasonsOf(error)) io.stderr(`${reason}\n`);
+  for (const reason of formatEndpointErrors(error)) io.stderr(`${reason}\n`);
   // The original authenticates while it connects, so a failed login counts as a connection error.
   const isAuthFailure = isEtcd3Failure(error, failures.authenticationFailed);
   return isAuthFailure ? exitCodes.badConnection : exitCodes.error;

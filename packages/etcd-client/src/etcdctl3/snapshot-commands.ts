@@ -1,18 +1,18 @@
 // The `snapshot` commands: save, restore and status. A snapshot file is an etcd database followed
 // by its SHA-256 hash.
 import { open, rename, rm } from 'node:fs/promises';
-import { DatabaseReader, failures, summaryOf } from '@corral/etcd3';
+import { DatabaseReader, failures, summarizeDatabase } from '@corral/etcd3';
 import { errorMessage, systemErrorCode } from '@corral/kit';
-import { notStarted, storeProgram } from '../command-line/store-program.js';
+import { formatStartError, storeProgram } from '../command-line/store-program.js';
 import { isEtcd3Failure } from '../v3/errors.js';
-import { listen } from '../v3/listen.js';
+import { monitoredStream } from '../v3/listen.js';
 import { commandFlags } from './command-table.js';
 import { errorText } from '../command-line/error-text.js';
 import { Exit } from './exit.js';
-import { onlyWord } from './flags.js';
+import { requireSingleArg } from './flags.js';
 import type { Context } from './context.js';
-import { fieldLine, tableForms } from './display.js';
-import { sizeText } from './go-text.js';
+import { fieldLine, tableRenderers } from './display.js';
+import { formatSize } from './go-text.js';
 
 const accessFailures = [
   failures.emptyUserName,
@@ -21,10 +21,10 @@ const accessFailures = [
 ];
 
 export async function runSnapshotSave(context: Context): Promise<void> {
-  const { words, flags, endpoints, choosesMember, io, print } = context;
-  const path = onlyWord(words, 'snapshot save expects one argument');
+  const { args, flags, endpoints, mayChooseMember, io, print } = context;
+  const path = requireSingleArg(args, 'snapshot save expects one argument');
   const [endpoint] = endpoints;
-  if (endpoint === undefined || (endpoints.length > 1 && !choosesMember)) {
+  if (endpoint === undefined || (endpoints.length > 1 && !mayChooseMember)) {
     const names = endpoints.map(({ name }) => name).join(' ');
     const reason = 'snapshot must be requested to one selected node, not multiple';
     throw new Exit('interrupted', `${reason} [${names}]`);
@@ -52,17 +52,17 @@ export async function runSnapshotSave(context: Context): Promise<void> {
  */
 async function findUpToDateMember({
   caller,
-  callerAt,
+  callerForEndpoint,
   endpoints,
   io,
-  limits,
+  callOptions,
 }: Context): Promise<string> {
   try {
-    return (await caller.call('range', { key: 'health', countOnly: true }, limits)).endpoint;
+    return (await caller.call('range', { key: 'health', countOnly: true }, callOptions)).endpoint;
   } catch (error) {
     if (accessFailures.some((failure) => isEtcd3Failure(error, failure))) throw error;
     const results = await Promise.allSettled(
-      endpoints.map((endpoint) => callerAt(endpoint).call('status', {}, limits)),
+      endpoints.map((endpoint) => callerForEndpoint(endpoint).call('status', {}, callOptions)),
     );
     const [newest] = results
       .flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []))
@@ -87,7 +87,7 @@ async function downloadSnapshot(
     throw new Error(`could not open ${path} (open ${path}: ${reason})`);
   });
   try {
-    for await (const { blob } of listen(caller, url, 'snapshot', {}, signal)) {
+    for await (const { blob } of monitoredStream(caller, url, 'snapshot', {}, signal)) {
       await file.write(Buffer.from(blob, 'latin1'));
     }
     await file.sync();
@@ -97,30 +97,30 @@ async function downloadSnapshot(
 }
 
 export async function runSnapshotRestore({
-  words,
+  args,
   flags,
   io,
-}: Pick<Context, 'words' | 'flags'> & {
+}: Pick<Context, 'args' | 'flags'> & {
   readonly io: Pick<Context['io'], 'runProgram'>;
 }): Promise<void> {
-  const path = onlyWord(words, 'snapshot restore requires exactly one argument');
+  const path = requireSingleArg(args, 'snapshot restore requires exactly one argument');
   const setFlags = commandFlags('snapshot restore').filter(({ name }) => flags.isGiven(name));
   const options = setFlags.map(({ name }) => `--${name}=${flags.text(name)}`);
   const code = await io
     .runProgram([storeProgram, 'restore', ...options, '--', path], {})
     .catch((error: unknown) => {
-      throw new Exit('error', notStarted('restore', error));
+      throw new Exit('error', formatStartError('restore', error));
     });
   // The store's program has already printed the reason.
   if (code !== 0) throw new Exit('error');
 }
 
-export function runSnapshotStatus({ words, show }: Context): Promise<void> {
-  const path = onlyWord(words, 'snapshot status requires exactly one argument');
-  const { hash, revision, totalKeys, totalSize } = readDatabase(path, summaryOf);
-  const row = [hash.toString(16), String(revision), String(totalKeys), sizeText(totalSize)];
+export function runSnapshotStatus({ args, show }: Context): Promise<void> {
+  const path = requireSingleArg(args, 'snapshot status requires exactly one argument');
+  const { hash, revision, totalKeys, totalSize } = readDatabase(path, summarizeDatabase);
+  const row = [hash.toString(16), String(revision), String(totalKeys), formatSize(totalSize)];
   show({
-    ...tableForms(['hash', 'revision', 'total keys', 'total size'], [row]),
+    ...tableRenderers(['hash', 'revision', 'total keys', 'total size'], [row]),
     fields: () =>
       fieldLine('Hash', hash) +
       fieldLine('Revision', revision) +

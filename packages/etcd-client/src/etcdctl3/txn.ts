@@ -4,21 +4,21 @@ import { rpcs } from '@corral/etcd3';
 import type { MessageOf, responseOp } from '@corral/etcd3';
 import { describeLimit } from '@corral/kit';
 import type { RequestOf, ResponseOf } from '../v3/caller.js';
-import { textOf } from '../command-line/bytes.js';
+import { fromByteString } from '../command-line/bytes.js';
 import { inputBytesMax } from '../command-line/io.js';
 import { commandFlags } from './command-table.js';
 import { Exit, badArguments } from './exit.js';
 import type { Context } from './context.js';
-import type { Answer, Display } from './display.js';
-import { fieldLine, headerFields, messageForms } from './display.js';
-import { decimalOf, leaseIdOf, parseWords, splitLine } from './flags.js';
-import { quoted, unquoted } from './go-text.js';
+import type { Renderers, Display } from './display.js';
+import { fieldLine, headerFields, messageRenderers } from './display.js';
+import { parseDecimal, parseLeaseId, parseArgs, splitLine } from './flags.js';
+import { quote, unquote } from './go-text.js';
 import {
-  deleteAnswer,
+  deleteRenderers,
   deleteRequest,
-  putAnswer,
+  putRenderers,
   putRequest,
-  rangeAnswer,
+  rangeRenderers,
   rangeRequest,
 } from './key-commands.js';
 
@@ -29,7 +29,7 @@ type Operation = NonNullable<RequestOf<'txn'>['success']>[number];
 const linesMax = 100_000;
 
 export async function runTxn(context: Context): Promise<void> {
-  const { flags, words: args, io, print, caller, limits } = context;
+  const { flags, args, io, print, caller, callOptions } = context;
   if (args.length > 0) throw badArguments('txn command does not accept argument');
   const lines = io.readLines()[Symbol.asyncIterator]();
   let lineCount = 0;
@@ -58,7 +58,7 @@ export async function runTxn(context: Context): Promise<void> {
   const success = await readSection('success requests (get, put, del)', parseOperation);
   const failure = await readSection('failure requests (get, put, del)', parseOperation);
   await lines.return?.();
-  const response = await caller.call('txn', { compare, success, failure }, limits);
+  const response = await caller.call('txn', { compare, success, failure }, callOptions);
   context.show(txnRenderers(response, context));
 }
 
@@ -72,10 +72,10 @@ export function parseCompare(line: string): Compare {
   const match = new RegExp(
     `^\\s*(${quotedPattern})(?:\\)\\s*(?:(\\S+)\\s*(?:(${quotedPattern}))?)?)?`,
   ).exec(rest);
-  const [key, value] = [match?.[1], match?.[3]].map((part) => unquoted(part ?? ''));
+  const [key, value] = [match?.[1], match?.[3]].map((part) => unquote(part ?? ''));
   const operator = match?.[2] ?? '';
   if (key === undefined || value === undefined) {
-    const parsedText = `${target}(${quoted(key ?? '')}) ${operator} ${quoted(value ?? '')}`;
+    const parsedText = `${target}(${quote(key ?? '')}) ${operator} ${quote(value ?? '')}`;
     throw invalidInput(`malformed comparison: ${line}; got ${parsedText}`);
   }
   const result = operators.indexOf(operator);
@@ -85,18 +85,18 @@ export function parseCompare(line: string): Compare {
   switch (target) {
     case 'ver':
     case 'version':
-      return { key, result, target: 0, version: decimalOf(value, invalidCompare) };
+      return { key, result, target: 0, version: parseDecimal(value, invalidCompare) };
     case 'c':
     case 'create':
-      return { key, result, target: 1, createRevision: decimalOf(value, invalidCompare) };
+      return { key, result, target: 1, createRevision: parseDecimal(value, invalidCompare) };
     case 'm':
     case 'mod':
-      return { key, result, target: 2, modRevision: decimalOf(value, invalidCompare) };
+      return { key, result, target: 2, modRevision: parseDecimal(value, invalidCompare) };
     case 'val':
     case 'value':
       return { key, result, target: 3, value };
     case 'lease':
-      return { key, result, target: 4, lease: leaseIdOf(value) };
+      return { key, result, target: 4, lease: parseLeaseId(value) };
     default:
       throw invalidInput(`malformed comparison: ${line} (unknown target ${target})`);
   }
@@ -107,11 +107,9 @@ function parseOperation(line: string): Operation {
   const args = splitLine(line);
   const [name = '', ...rest] = args;
   if (rest.length === 0) throw invalidInput(`invalid txn compare request: ${line}`);
-  const parsed = ((): ReturnType<typeof parseWords> | undefined => {
+  const parsed = ((): ReturnType<typeof parseArgs> | undefined => {
     try {
-      return ['get', 'put', 'del'].includes(name)
-        ? parseWords(rest, commandFlags(name))
-        : undefined;
+      return ['get', 'put', 'del'].includes(name) ? parseArgs(rest, commandFlags(name)) : undefined;
     } catch {
       return undefined;
     }
@@ -124,10 +122,10 @@ function parseOperation(line: string): Operation {
 
 function invalidInput(message: string): Exit {
   // The message quotes the input line, which is a byte string.
-  return new Exit('invalidInput', textOf(message));
+  return new Exit('invalidInput', fromByteString(message));
 }
 
-function txnRenderers(response: ResponseOf<'txn'>, display: Display): Answer {
+function txnRenderers(response: ResponseOf<'txn'>, display: Display): Renderers {
   const { succeeded, responses, header } = response;
   const operationRenderers = responses.map((operation) =>
     renderersForOperation(operation, display),
@@ -138,13 +136,16 @@ function txnRenderers(response: ResponseOf<'txn'>, display: Display): Answer {
     simple: () => `${succeeded ? 'SUCCESS' : 'FAILURE'}\n${renderOperations('simple', '\n')}`,
     fields: () =>
       headerFields(header) + fieldLine('Succeeded', succeeded) + renderOperations('fields', ''),
-    ...messageForms(rpcs.txn.response, response),
+    ...messageRenderers(rpcs.txn.response, response),
   };
 }
 
-function renderersForOperation(response: MessageOf<typeof responseOp>, display: Display): Answer {
+function renderersForOperation(
+  response: MessageOf<typeof responseOp>,
+  display: Display,
+): Renderers {
   const { responsePut, responseRange, responseDeleteRange } = response;
-  if (responsePut !== undefined) return putAnswer(responsePut, display);
-  if (responseRange !== undefined) return rangeAnswer(responseRange, display);
-  return responseDeleteRange === undefined ? {} : deleteAnswer(responseDeleteRange, display);
+  if (responsePut !== undefined) return putRenderers(responsePut, display);
+  if (responseRange !== undefined) return rangeRenderers(responseRange, display);
+  return responseDeleteRange === undefined ? {} : deleteRenderers(responseDeleteRange, display);
 }

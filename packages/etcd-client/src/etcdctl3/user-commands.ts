@@ -4,17 +4,17 @@ import type { RpcName } from '@corral/etcd3';
 import type { Permissions } from '../auth.js';
 import type { Change } from '../both-apis/accounts.js';
 import type { BothAccounts } from '../both-apis/both-accounts.js';
-import { openEnd, patternOf, rangeText } from '../both-apis/key-patterns.js';
-import { allows, enableAuth } from '../both-apis/v3-accounts.js';
+import { openEnd, rangeToPattern, formatRange } from '../both-apis/key-patterns.js';
+import { allowsAccess, enableAuth } from '../both-apis/v3-accounts.js';
 import type { RequestOf, ResponseOf } from '../v3/caller.js';
 import { endOfPrefix } from '../v3/bytes.js';
-import { bytesOf, textOf } from '../command-line/bytes.js';
+import { toByteString, fromByteString } from '../command-line/bytes.js';
 import { badArguments } from './exit.js';
 import type { Context } from './context.js';
-import { fieldLine, headerFields, messageForms } from './display.js';
-import { exactly, onlyWord } from './flags.js';
+import { fieldLine, headerFields, messageRenderers } from './display.js';
+import { requireArgCount, requireSingleArg } from './flags.js';
 import type { Flags } from './flags.js';
-import { quoted } from './go-text.js';
+import { quote } from './go-text.js';
 
 /**
  * Runs `request`, which applies the change to the v3 API, and also applies it to v2 if both APIs
@@ -36,28 +36,28 @@ async function applyAndReport<Name extends RpcName>(
   request: RequestOf<Name>,
   successMessage: string,
 ): Promise<void> {
-  const { caller, limits, show } = context;
-  const response = await apply(context, change, () => caller.call(name, request, limits));
+  const { caller, callOptions, show } = context;
+  const response = await apply(context, change, () => caller.call(name, request, callOptions));
   show({
-    simple: () => `${bytesOf(successMessage)}\n`,
+    simple: () => `${toByteString(successMessage)}\n`,
     fields: () => headerFields(response?.header),
-    ...messageForms(rpcs[name].response as never, (response ?? {}) as never),
+    ...messageRenderers(rpcs[name].response as never, (response ?? {}) as never),
   });
 }
 
 /** Only the simple format merges both APIs. The other formats print a v3 response, so they show v3 alone. */
-function bothAccountsForReading({ both, form }: Context): BothAccounts | undefined {
-  return form === 'simple' ? both : undefined;
+function bothAccountsForReading({ both, format }: Context): BothAccounts | undefined {
+  return format === 'simple' ? both : undefined;
 }
 
 function formatLines(names: readonly string[], indent = ''): string {
-  return bytesOf(names.map((name) => `${indent}${name}\n`).join(''));
+  return toByteString(names.map((name) => `${indent}${name}\n`).join(''));
 }
 
 export async function runUserAdd(context: Context): Promise<void> {
-  const { words, flags } = context;
+  const { args, flags } = context;
   const usageMessage = 'user add command requires user name as its argument';
-  const userSpec = onlyWord(words, usageMessage);
+  const userSpec = requireSingleArg(args, usageMessage);
   const noPassword = flags.bool('no-password');
   const colon = userSpec.indexOf(':');
   const hasInlinePassword = !noPassword && flags.text('new-user-password') === '' && colon >= 0;
@@ -90,7 +90,7 @@ async function readNewPassword({ flags, io }: Context, name: string): Promise<st
 
 export async function runUserDelete(context: Context): Promise<void> {
   const usageMessage = 'user delete command requires user name as its argument';
-  const name = onlyWord(context.words, usageMessage);
+  const name = requireSingleArg(context.args, usageMessage);
   await applyAndReport(
     context,
     { kind: 'remove user', user: name },
@@ -101,49 +101,49 @@ export async function runUserDelete(context: Context): Promise<void> {
 }
 
 export async function runUserGet(context: Context): Promise<void> {
-  const { words, flags, caller, limits, print, show } = context;
-  const name = onlyWord(words, 'user get command requires user name as its argument');
+  const { args, flags, caller, callOptions, print, show } = context;
+  const name = requireSingleArg(args, 'user get command requires user name as its argument');
   const formatUser = (roles: readonly string[]): string =>
-    bytesOf(`User: ${name}\nRoles:${roles.map((role) => ` ${role}`).join('')}\n`);
+    toByteString(`User: ${name}\nRoles:${roles.map((role) => ` ${role}`).join('')}\n`);
   const both = flags.bool('detail') ? undefined : bothAccountsForReading(context);
   if (both !== undefined) {
     print(formatUser(await both.rolesOf(name)));
     return;
   }
-  const response = await caller.call('userGet', { name }, limits);
+  const response = await caller.call('userGet', { name }, callOptions);
   const { roles } = response;
   if (!flags.bool('detail')) {
     show({
       simple: () => formatUser(roles),
-      ...messageForms(rpcs.userGet.response, response),
+      ...messageRenderers(rpcs.userGet.response, response),
     });
     return;
   }
-  print(bytesOf(`User: ${name}\n`));
+  print(toByteString(`User: ${name}\n`));
   for (const role of roles) {
     print('\n');
-    showRole(context, role, await caller.call('roleGet', { role }, limits));
+    showRole(context, role, await caller.call('roleGet', { role }, callOptions));
   }
 }
 
 export async function runUserList(context: Context): Promise<void> {
-  const { words, caller, limits, print, show } = context;
-  exactly(words, 0, 'user list command requires no arguments');
+  const { args, caller, callOptions, print, show } = context;
+  requireArgCount(args, 0, 'user list command requires no arguments');
   const both = bothAccountsForReading(context);
   if (both !== undefined) {
     print(formatLines(await both.users()));
     return;
   }
-  const response = await caller.call('userList', {}, limits);
+  const response = await caller.call('userList', {}, callOptions);
   show({
     simple: () => formatLines(response.users),
-    ...messageForms(rpcs.userList.response, response),
+    ...messageRenderers(rpcs.userList.response, response),
   });
 }
 
 export async function runUserPasswd(context: Context): Promise<void> {
   const usageMessage = 'user passwd command requires user name as its argument';
-  const name = onlyWord(context.words, usageMessage);
+  const name = requireSingleArg(context.args, usageMessage);
   const password = await readNewPassword(context, name);
   const change = { kind: 'set password', user: name, password } as const;
   await applyAndReport(
@@ -157,7 +157,7 @@ export async function runUserPasswd(context: Context): Promise<void> {
 
 export async function runUserGrantRole(context: Context): Promise<void> {
   const usageMessage = 'user grant command requires user name and role name as its argument';
-  const [user = '', role = ''] = exactly(context.words, 2, usageMessage);
+  const [user = '', role = ''] = requireArgCount(context.args, 2, usageMessage);
   const successMessage = `Role ${role} is granted to user ${user}`;
   await applyAndReport(
     context,
@@ -170,7 +170,7 @@ export async function runUserGrantRole(context: Context): Promise<void> {
 
 export async function runUserRevokeRole(context: Context): Promise<void> {
   const usageMessage = 'user revoke-role requires user name and role name as its argument';
-  const [name = '', role = ''] = exactly(context.words, 2, usageMessage);
+  const [name = '', role = ''] = requireArgCount(context.args, 2, usageMessage);
   await applyAndReport(
     context,
     { kind: 'revoke roles', user: name, roles: [role] },
@@ -182,7 +182,7 @@ export async function runUserRevokeRole(context: Context): Promise<void> {
 
 export async function runRoleAdd(context: Context): Promise<void> {
   const usageMessage = 'role add command requires role name as its argument';
-  const name = onlyWord(context.words, usageMessage);
+  const name = requireSingleArg(context.args, usageMessage);
   await applyAndReport(
     context,
     { kind: 'add role', role: name },
@@ -194,7 +194,7 @@ export async function runRoleAdd(context: Context): Promise<void> {
 
 export async function runRoleDelete(context: Context): Promise<void> {
   const usageMessage = 'role delete command requires role name as its argument';
-  const role = onlyWord(context.words, usageMessage);
+  const role = requireSingleArg(context.args, usageMessage);
   await applyAndReport(
     context,
     { kind: 'remove role', role },
@@ -206,20 +206,20 @@ export async function runRoleDelete(context: Context): Promise<void> {
 
 export async function runRoleGet(context: Context): Promise<void> {
   const usageMessage = 'role get command requires role name as its argument';
-  const role = onlyWord(context.words, usageMessage);
+  const role = requireSingleArg(context.args, usageMessage);
   const both = bothAccountsForReading(context);
   if (both !== undefined) context.print(formatRole(role, await both.permissionsOf(role)));
-  else showRole(context, role, await context.caller.call('roleGet', { role }, context.limits));
+  else showRole(context, role, await context.caller.call('roleGet', { role }, context.callOptions));
 }
 
 function formatRole(name: string, { read, write }: Permissions): string {
-  return `Role ${bytesOf(name)}\nKV Read:\n${formatLines(read, '\t')}KV Write:\n${formatLines(write, '\t')}`;
+  return `Role ${toByteString(name)}\nKV Read:\n${formatLines(read, '\t')}KV Write:\n${formatLines(write, '\t')}`;
 }
 
 function showRole({ show }: Context, name: string, response: ResponseOf<'roleGet'>): void {
   const { perm, header } = response;
   const ranges = (access: keyof Permissions): readonly string[] =>
-    perm.filter(({ permType }) => allows(permType, access)).map(rangeText);
+    perm.filter(({ permType }) => allowsAccess(permType, access)).map(formatRange);
   show({
     simple: () => formatRole(name, { read: ranges('read'), write: ranges('write') }),
     fields: () =>
@@ -231,33 +231,33 @@ function showRole({ show }: Context, name: string, response: ResponseOf<'roleGet
           return `"PermType" :  ${type.toUpperCase()}\n${keys}`;
         })
         .join(''),
-    ...messageForms(rpcs.roleGet.response, response),
+    ...messageRenderers(rpcs.roleGet.response, response),
   });
 }
 
 export async function runRoleList(context: Context): Promise<void> {
-  const { words, caller, limits, print, show } = context;
-  exactly(words, 0, 'role list command requires no arguments');
+  const { args, caller, callOptions, print, show } = context;
+  requireArgCount(args, 0, 'role list command requires no arguments');
   const both = bothAccountsForReading(context);
   if (both !== undefined) {
     print(formatLines(await both.roles()));
     return;
   }
-  const response = await caller.call('roleList', {}, limits);
+  const response = await caller.call('roleList', {}, callOptions);
   const { roles, header } = response;
   show({
     simple: () => formatLines(roles),
     fields: () =>
-      `${headerFields(header)}"Roles" :${roles.map((role) => ` ${quoted(bytesOf(role))}`).join('')}\n`,
-    ...messageForms(rpcs.roleList.response, response),
+      `${headerFields(header)}"Roles" :${roles.map((role) => ` ${quote(toByteString(role))}`).join('')}\n`,
+    ...messageRenderers(rpcs.roleList.response, response),
   });
 }
 
 const permissionNames = ['read', 'write', 'readwrite'];
 
 export async function runRoleGrantPermission(context: Context): Promise<void> {
-  const { words, flags } = context;
-  const [name = '', type = '', key, end] = words;
+  const { args, flags } = context;
+  const [name = '', type = '', key, end] = args;
   if (key === undefined) {
     const expectedArgs = 'role name, permission type, and key [endkey]';
     throw badArguments(`role grant command requires ${expectedArgs} as its argument`);
@@ -265,11 +265,11 @@ export async function runRoleGrantPermission(context: Context): Promise<void> {
   const permType = permissionNames.indexOf(type.toLowerCase());
   if (permType < 0) throw badArguments(`invalid permission type: ${type}`);
   const perm = { permType, ...parsePermissionRange(flags, key, end) };
-  const [read, write] = [allows(permType, 'read'), allows(permType, 'write')];
+  const [read, write] = [allowsAccess(permType, 'read'), allowsAccess(permType, 'write')];
   const change = {
     kind: 'set permission',
     role: name,
-    pattern: patternOf(perm),
+    pattern: rangeToPattern(perm),
     read,
     write,
   } as const;
@@ -283,8 +283,8 @@ export async function runRoleGrantPermission(context: Context): Promise<void> {
 }
 
 export async function runRoleRevokePermission(context: Context): Promise<void> {
-  const { words, flags } = context;
-  const [role = '', key, end] = words;
+  const { args, flags } = context;
+  const [role = '', key, end] = args;
   if (key === undefined) {
     const expectedArgs = 'role name and key [endkey]';
     throw badArguments(`role revoke-permission command requires ${expectedArgs} as its argument`);
@@ -294,12 +294,12 @@ export async function runRoleRevokePermission(context: Context): Promise<void> {
   const target =
     rangeEnd === ''
       ? `key ${key}`
-      : `range [${key}, ${rangeEnd === openEnd ? '<open ended>' : `${end ?? textOf(rangeEnd)})`}`;
+      : `range [${key}, ${rangeEnd === openEnd ? '<open ended>' : `${end ?? fromByteString(rangeEnd)})`}`;
   const successMessage = `Permission of ${target} is revoked from role ${role}`;
   const change = {
     kind: 'set permission',
     role,
-    pattern: patternOf(range),
+    pattern: rangeToPattern(range),
     read: false,
     write: false,
   } as const;
@@ -315,33 +315,39 @@ function parsePermissionRange(
   if (end !== undefined && keyArg !== '') {
     const flag = isPrefix ? '--prefix' : isFromKey ? '--from-key' : undefined;
     if (flag !== undefined) throw badArguments(`unexpected endkey argument with ${flag} flag`);
-    return { key: bytesOf(keyArg), rangeEnd: bytesOf(end) };
+    return { key: toByteString(keyArg), rangeEnd: toByteString(end) };
   }
   if (isPrefix && isFromKey) {
     throw badArguments('--from-key and --prefix flags are mutually exclusive');
   }
-  const key = bytesOf(keyArg);
+  const key = toByteString(keyArg);
   if (key === '') return { key: openEnd, rangeEnd: isPrefix || isFromKey ? openEnd : '' };
   return { key, rangeEnd: isPrefix ? endOfPrefix(key) : isFromKey ? openEnd : '' };
 }
 
 export async function runAuthEnable(context: Context): Promise<void> {
-  const { words, caller, limits, print } = context;
-  exactly(words, 0, 'auth enable command does not accept any arguments');
-  await apply(context, { kind: 'enable' }, () => enableAuth(caller, limits));
+  const { args, caller, callOptions, print } = context;
+  requireArgCount(args, 0, 'auth enable command does not accept any arguments');
+  await apply(context, { kind: 'enable' }, () => enableAuth(caller, callOptions));
   print('Authentication Enabled\n');
 }
 
 export async function runAuthDisable(context: Context): Promise<void> {
-  const { words, caller, limits, print } = context;
-  exactly(words, 0, 'auth disable command does not accept any arguments');
-  await apply(context, { kind: 'disable' }, () => caller.call('authDisable', {}, limits));
+  const { args, caller, callOptions, print } = context;
+  requireArgCount(args, 0, 'auth disable command does not accept any arguments');
+  await apply(context, { kind: 'disable' }, () => caller.call('authDisable', {}, callOptions));
   print('Authentication Disabled\n');
 }
 
-export async function runAuthStatus({ words, both, caller, limits, show }: Context): Promise<void> {
-  exactly(words, 0, 'auth status command does not accept any arguments');
-  const response = await caller.call('authStatus', {}, limits);
+export async function runAuthStatus({
+  args,
+  both,
+  caller,
+  callOptions,
+  show,
+}: Context): Promise<void> {
+  requireArgCount(args, 0, 'auth status command does not accept any arguments');
+  const response = await caller.call('authStatus', {}, callOptions);
   const { enabled, authRevision, header } = response;
   show({
     simple: () => `Authentication Status: ${enabled}\nAuthRevision: ${authRevision}\n`,
@@ -349,7 +355,7 @@ export async function runAuthStatus({ words, both, caller, limits, show }: Conte
       headerFields(header) +
       fieldLine('Enabled', enabled) +
       fieldLine('AuthRevision', authRevision),
-    ...messageForms(rpcs.authStatus.response, response),
+    ...messageRenderers(rpcs.authStatus.response, response),
   });
-  await both?.compareSwitch(enabled);
+  await both?.warnIfAuthStatusDiffers(enabled);
 }

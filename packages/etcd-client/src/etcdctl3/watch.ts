@@ -5,17 +5,17 @@ import type { WatchResponse } from '@corral/etcd3';
 import { endOfPrefix } from '../v3/bytes.js';
 import { Etcd3ApiError } from '../v3/errors.js';
 import { watchResponses } from '../v3/watch.js';
-import { bytesOf, textOf } from '../command-line/bytes.js';
+import { toByteString, fromByteString } from '../command-line/bytes.js';
 import { commandFlags } from './command-table.js';
 import { Exit, badArguments } from './exit.js';
 import type { Context } from './context.js';
-import type { Answer, Display } from './display.js';
-import { headerFields, messageForms, pairFields } from './display.js';
-import { parseWords, splitLine } from './flags.js';
-import type { Flags, Parsed } from './flags.js';
+import type { Renderers, Display } from './display.js';
+import { headerFields, messageRenderers, keyValueFields } from './display.js';
+import { parseArgs, splitLine } from './flags.js';
+import type { Flags, ParsedArgs } from './flags.js';
 import { goJson } from './go-json.js';
-import { quoted } from './go-text.js';
-import { endText, startFailure } from './program-end.js';
+import { quote } from './go-text.js';
+import { formatExitStatus, formatExecError } from './program-end.js';
 
 type WatchSpec = {
   readonly flags: Flags;
@@ -28,7 +28,7 @@ export async function runWatch(context: Context): Promise<void> {
   const watchKey = environment['ETCDCTL_WATCH_KEY'] ?? '';
   const rangeEnd = environment['ETCDCTL_WATCH_RANGE_END'] ?? '';
   if (watchKey === '' && rangeEnd !== '') {
-    const detail = `got ETCDCTL_WATCH_RANGE_END=${quoted(bytesOf(rangeEnd))}`;
+    const detail = `got ETCDCTL_WATCH_RANGE_END=${quote(toByteString(rangeEnd))}`;
     throw badArguments(`ETCDCTL_WATCH_KEY is empty but ${detail}`);
   }
   const environmentRange = [watchKey, rangeEnd].filter((arg) => arg !== '');
@@ -57,7 +57,7 @@ async function watchInteractively(
     if (next.done === true) break;
     const line = next.value;
     const [command, ...args] = splitLine(line);
-    const lineText = textOf(line);
+    const lineText = fromByteString(line);
     if (command === 'progress') {
       for (const { revision } of watches) print(`progress notify: ${revision}\n`);
     } else if (command !== 'watch') {
@@ -66,7 +66,7 @@ async function watchInteractively(
     } else if (args.length === 0 && environmentRange.length === 0) {
       io.stderr(`Invalid command ${lineText} (command type or key is not provided)\n`);
     } else {
-      const parsed = parseWords(args, commandFlags('watch'));
+      const parsed = parseArgs(args, commandFlags('watch'));
       const progress = { revision: 0 };
       watches.push(progress);
       const spec = parseWatchSpec(parsed, environmentRange);
@@ -76,10 +76,10 @@ async function watchInteractively(
   throw new Exit('invalidInput', 'error reading watch request line: EOF');
 }
 
-function parseWatchSpec(parsed: Parsed, environmentRange: readonly string[]): WatchSpec {
-  const { flags, words: args, wordsBeforeDashes = args.length } = parsed;
-  const [rangeArgs, program] = [args.slice(0, wordsBeforeDashes), args.slice(wordsBeforeDashes)];
-  if (parsed.wordsBeforeDashes !== undefined && program.length === 0) {
+function parseWatchSpec(parsed: ParsedArgs, environmentRange: readonly string[]): WatchSpec {
+  const { flags, args, argsLenAtDash = args.length } = parsed;
+  const [rangeArgs, program] = [args.slice(0, argsLenAtDash), args.slice(argsLenAtDash)];
+  if (parsed.argsLenAtDash !== undefined && program.length === 0) {
     throw badArguments('bad number of arguments (found separator --, but no commands)');
   }
   if (environmentRange.length > 0 && rangeArgs.length > 0) {
@@ -100,7 +100,7 @@ async function streamEvents(
   progress?: { revision: number },
 ): Promise<void> {
   const { caller, io, show } = context;
-  const [key = '', end] = range.map(bytesOf);
+  const [key = '', end] = range.map(toByteString);
   const rangeEnd = flags.bool('prefix') ? endOfPrefix(key) : end;
   const request = {
     key: key === '' ? '\0' : key,
@@ -117,7 +117,7 @@ async function streamEvents(
       const revision = response.header?.revision ?? 0;
       if (progress !== undefined) progress.revision = revision;
       if (response.events.length === 0) context.print(`progress notify: ${revision}\n`);
-      else show(watchAnswer(response, context));
+      else show(watchRenderers(response, context));
       for (const event of program.length === 0 ? [] : response.events) {
         await runEventProgram(context, program, {
           ETCD_WATCH_REVISION: String(revision),
@@ -134,7 +134,7 @@ async function streamEvents(
 }
 
 function quoteVariable(bytes = ''): string {
-  return textOf(quoted(bytes));
+  return fromByteString(quote(bytes));
 }
 
 async function runEventProgram(
@@ -143,8 +143,8 @@ async function runEventProgram(
   variables: Readonly<Record<string, string>>,
 ): Promise<void> {
   const failure = await io.runProgram(program, { variables }).then(
-    (code) => (code === 0 ? undefined : endText(code)),
-    (error: unknown) => startFailure(program[0] ?? '', error),
+    (code) => (code === 0 ? undefined : formatExitStatus(code)),
+    (error: unknown) => formatExecError(program[0] ?? '', error),
   );
   if (failure === undefined) return;
   io.stderr(
@@ -159,23 +159,23 @@ function eventTypeName({ type }: Event): string {
   return type === 1 ? 'DELETE' : 'PUT';
 }
 
-export function watchAnswer(response: WatchResponse, { pair }: Display): Answer {
+export function watchRenderers(response: WatchResponse, { formatKeyValue }: Display): Renderers {
   const { header, events, compactRevision, canceled, created } = response;
   const renderEvents = (render: (event: Event) => string): string => events.map(render).join('');
   return {
     simple: () =>
       renderEvents((event) => {
         const { kv, prevKv } = event;
-        return `${eventTypeName(event)}\n${prevKv ? pair(prevKv) : ''}${kv ? pair(kv) : ''}`;
+        return `${eventTypeName(event)}\n${prevKv ? formatKeyValue(prevKv) : ''}${kv ? formatKeyValue(kv) : ''}`;
       }),
     fields: () =>
       headerFields(header) +
       renderEvents((event) => {
         const { kv, prevKv } = event;
-        const prevFields = prevKv ? pairFields(prevKv, 'Prev') : '';
-        return `"Type" : ${eventTypeName(event)}\n${prevFields}${kv ? pairFields(kv) : ''}`;
+        const prevFields = prevKv ? keyValueFields(prevKv, 'Prev') : '';
+        return `"Type" : ${eventTypeName(event)}\n${prevFields}${kv ? keyValueFields(kv) : ''}`;
       }),
-    ...messageForms(rpcs.watch.response, response),
+    ...messageRenderers(rpcs.watch.response, response),
     json: () => {
       const headerJson = goJson(responseHeader, header ?? {});
       const list = renderEvents((event) => `,${goJson(eventType, event)}`).slice(1);

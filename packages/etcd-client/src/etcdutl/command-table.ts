@@ -6,20 +6,20 @@ import { bool, int, text } from '../etcdctl3/flags.js';
 
 const commands = {
   defrag: {
-    words: '--data-dir <directory>',
+    argsUsage: '--data-dir <directory>',
     usage: 'Releases unused space in the data directory of a stopped member',
     flags: [text('data-dir', 'data directory (required)')],
   },
   hashkv: {
-    words: '<filename>',
+    argsUsage: '<filename>',
     usage: 'Prints the hash of the key-value history in a snapshot',
-    more:
+    description:
       'Real etcd computes the same hash for these keys. The simple format has these ' +
       'columns: hash, hash revision, compact revision.',
     flags: [int('rev', 'hash up to this revision (0 = latest)')],
   },
   migrate: {
-    words: '--data-dir <directory> --target-version <X.Y>',
+    argsUsage: '--data-dir <directory> --target-version <X.Y>',
     usage: 'Migrates a data directory to another version of etcd',
     flags: [
       text('data-dir', 'data directory (required)'),
@@ -28,9 +28,9 @@ const commands = {
     ],
   },
   'snapshot restore': {
-    words: '<filename> --data-dir <directory> [options]',
+    argsUsage: '<filename> --data-dir <directory> [options]',
     usage: 'Restores a snapshot into the data directory of a member of a new cluster',
-    more:
+    description:
       "Run it once for each member, with that member's name and peer URLs. Use the same " +
       '--initial-cluster and --initial-cluster-token for all members.',
     flags: [
@@ -39,18 +39,19 @@ const commands = {
     ],
   },
   'snapshot status': {
-    words: '<filename>',
+    argsUsage: '<filename>',
     usage: 'Shows the hash, revision, key count, size and version of a snapshot file',
-    more: 'The simple format has these columns: hash, revision, total keys, total size, version.',
+    description:
+      'The simple format has these columns: hash, revision, total keys, total size, version.',
   },
-  version: { words: '', usage: 'Prints the version of etcdutl' },
+  version: { argsUsage: '', usage: 'Prints the version of etcdutl' },
 } as const satisfies Readonly<Record<string, Command>>;
 
 export type CommandName = keyof typeof commands;
 
 export const etcdutl: CommandSet & { readonly commands: typeof commands } = {
   program: 'etcdutl',
-  about: 'Operates on etcd data files, without a running server',
+  description: 'Operates on etcd data files, without a running server',
   commands,
   groups: { snapshot: 'Manages snapshots' },
   globalFlags: [

@@ -1,7 +1,7 @@
 // The entry point of etcdutl.
-import { ownProcess } from '../command-line/own-process.js';
+import { createProcessIo } from '../command-line/own-process.js';
 import { runEtcdutl } from './run.js';
 
-const processIo = ownProcess(process);
-const args = processIo.givenWords('Rename the file') ?? process.exit(1);
+const processIo = createProcessIo(process);
+const args = processIo.readArgs('Rename the file') ?? process.exit(1);
 process.exitCode = await runEtcdutl(args, processIo);

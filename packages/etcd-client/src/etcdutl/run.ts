@@ -2,17 +2,17 @@
 // match etcd 3.6.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { historyHashOf, summaryOf } from '@corral/etcd3';
+import { hashHistory, summarizeDatabase } from '@corral/etcd3';
 import { errorMessage, nearestName } from '@corral/kit';
 import type { Io } from '../command-line/io.js';
-import { displayOf, fieldLine, tableForms } from '../etcdctl3/display.js';
+import { createDisplay, fieldLine, tableRenderers } from '../etcdctl3/display.js';
 import type { Display } from '../etcdctl3/display.js';
 import { Exit, badArguments } from '../etcdctl3/exit.js';
 import { findCommand } from '../etcdctl3/find-command.js';
-import { UsageExit, onlyWord, parseWords } from '../etcdctl3/flags.js';
+import { UsageExit, requireSingleArg, parseArgs } from '../etcdctl3/flags.js';
 import type { Flags } from '../etcdctl3/flags.js';
 import { helpFlag } from '../etcdctl3/global-flags.js';
-import { sizeText } from '../etcdctl3/go-text.js';
+import { formatSize } from '../etcdctl3/go-text.js';
 import { globalHelp, helpText, version } from '../etcdctl3/help.js';
 import { readDatabase, runSnapshotRestore } from '../etcdctl3/snapshot-commands.js';
 import { etcdutl } from './command-table.js';
@@ -23,7 +23,7 @@ type Output = Pick<Io, 'stdout' | 'stderr' | 'runProgram'>;
 type Context = Display & {
   readonly io: Output;
   readonly flags: Flags;
-  readonly words: readonly string[];
+  readonly args: readonly string[];
 };
 
 const handlers: Readonly<Record<CommandName, (context: Context) => Promise<void> | void>> = {
@@ -57,11 +57,11 @@ export async function runEtcdutl(argv: readonly string[], io: Output): Promise<n
 async function run(name: string, rest: readonly string[], io: Output): Promise<void> {
   const handler = Object.entries(handlers).find(([commandName]) => commandName === name)?.[1];
   const flagDefinitions = handler === undefined ? [] : (etcdutl.commands[name]?.flags ?? []);
-  const { flags, words } = parseWords(rest, [...flagDefinitions, ...etcdutl.globalFlags, helpFlag]);
+  const { flags, args } = parseArgs(rest, [...flagDefinitions, ...etcdutl.globalFlags, helpFlag]);
   if (handler === undefined) {
-    const [arg = ''] = words;
+    const [arg = ''] = args;
     if (name === '' && arg !== '' && arg !== 'help') throw unknownCommandError(arg);
-    const topic = name === '' ? findCommand(words.slice(1), etcdutl).name : name;
+    const topic = name === '' ? findCommand(args.slice(1), etcdutl).name : name;
     io.stdout(topic === '' ? globalHelp(etcdutl) : helpText(topic, etcdutl));
     return;
   }
@@ -69,8 +69,8 @@ async function run(name: string, rest: readonly string[], io: Output): Promise<v
     io.stdout(helpText(name, etcdutl));
     return;
   }
-  const display = displayOf(flags.text('write-out'), false, io.stdout);
-  await handler({ ...display, io, flags, words });
+  const display = createDisplay(flags.text('write-out'), false, io.stdout);
+  await handler({ ...display, io, flags, args });
 }
 
 function unknownCommandError(arg: string): Exit {
@@ -80,14 +80,14 @@ function unknownCommandError(arg: string): Exit {
   return new Exit('error', `${message}${hint}\nRun 'etcdutl --help' for usage.`);
 }
 
-function runSnapshotStatus({ words, show }: Context): void {
-  const path = onlyWord(words, 'snapshot status requires exactly one argument');
-  const summary = readDatabase(path, summaryOf);
+function runSnapshotStatus({ args, show }: Context): void {
+  const path = requireSingleArg(args, 'snapshot status requires exactly one argument');
+  const summary = readDatabase(path, summarizeDatabase);
   const { hash, revision, liveKeys: totalKey, totalSize, version: storageVersion } = summary;
-  const row = [hash.toString(16), String(revision), String(totalKey), sizeText(totalSize)];
+  const row = [hash.toString(16), String(revision), String(totalKey), formatSize(totalSize)];
   const headers = ['hash', 'revision', 'total keys', 'total size', 'version'];
   show({
-    ...tableForms(headers, [[...row, storageVersion]]),
+    ...tableRenderers(headers, [[...row, storageVersion]]),
     fields: () =>
       fieldLine('Hash', hash) +
       fieldLine('Revision', revision) +
@@ -99,13 +99,13 @@ function runSnapshotStatus({ words, show }: Context): void {
   });
 }
 
-function runHashKv({ words, flags, show }: Context): void {
-  const path = onlyWord(words, `accepts 1 arg(s), received ${words.length}`);
-  const historyHash = readDatabase(path, (database) => historyHashOf(database, flags.int('rev')));
+function runHashKv({ args, flags, show }: Context): void {
+  const path = requireSingleArg(args, `accepts 1 arg(s), received ${args.length}`);
+  const historyHash = readDatabase(path, (database) => hashHistory(database, flags.int('rev')));
   const { hash, revision: hashRevision, compactRevision } = historyHash;
   const row = [hash, hashRevision, compactRevision].map(String);
   show({
-    ...tableForms(['hash', 'hash revision', 'compact revision'], [row]),
+    ...tableRenderers(['hash', 'hash revision', 'compact revision'], [row]),
     fields: () =>
       fieldLine('Hash', hash) +
       fieldLine('Hash revision', hashRevision) +

@@ -3,7 +3,7 @@
 import { request as httpRequest } from 'node:http';
 import type { Agent, IncomingMessage } from 'node:http';
 
-export type Asked = {
+export type RawRequest = {
   readonly method: string;
   /** Sent verbatim, without encoding or normalization. */
   readonly path: string;
@@ -13,7 +13,7 @@ export type Asked = {
   readonly agent?: Agent;
 };
 
-export type Answer = {
+export type RawResponse = {
   readonly status: number;
   /** Header names are lowercase. */
   readonly headers: Readonly<Record<string, string | undefined>>;
@@ -21,13 +21,13 @@ export type Answer = {
 };
 
 /** Sends a request and reads the complete response. */
-export async function exchange(baseUrl: string, options: Asked): Promise<Answer> {
+export async function exchange(baseUrl: string, options: RawRequest): Promise<RawResponse> {
   const response = await open(baseUrl, options);
-  return finish(response);
+  return readResponse(response);
 }
 
 /** Sends a request and resolves when the response headers arrive. The caller must read or destroy the body. */
-export function open(baseUrl: string, options: Asked): Promise<IncomingMessage> {
+export function open(baseUrl: string, options: RawRequest): Promise<IncomingMessage> {
   const { hostname, port } = new URL(baseUrl);
   const headers: Record<string, string | number> = { ...options.headers };
   if (options.body !== undefined) headers['Content-Length'] = Buffer.byteLength(options.body);
@@ -46,7 +46,7 @@ export function open(baseUrl: string, options: Asked): Promise<IncomingMessage> 
   });
 }
 
-export async function finish(response: IncomingMessage): Promise<Answer> {
+export async function readResponse(response: IncomingMessage): Promise<RawResponse> {
   const chunks: Buffer[] = [];
   for await (const chunk of response) chunks.push(chunk as Buffer);
   return {

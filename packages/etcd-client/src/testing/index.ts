@@ -1,4 +1,14 @@
 // Raw clients for tests of servers: one endpoint, no retries, and responses as they are on the wire.
-export { exchange, finish, open } from './exchange.js';
-export type { Answer, Asked } from './exchange.js';
+export { exchange, readResponse, open } from './exchange.js';
+export type { RawResponse, RawRequest } from './exchange.js';
 export { CallFailure, V3Client, V3Stream } from './v3-client.js';
+
+// Deprecated aliases for names that earlier releases exported.
+export {
+  /** @deprecated Use `readResponse`. */
+  readResponse as finish,
+  /** @deprecated Use `RawResponse`. */
+  type RawResponse as Answer,
+  /** @deprecated Use `RawRequest`. */
+  type RawRequest as Asked,
+} from './exchange.js';

@@ -28,7 +28,7 @@ export type KeyValue = {
   readonly lease: bigint;
 };
 
-export function bytesOf(value: Bytes): string {
+export function toByteString(value: Bytes): string {
   if (typeof value !== 'string' && !(value instanceof Uint8Array)) {
     throw new TypeError(`keys and values must be strings or bytes, not ${String(value)}`);
   }
@@ -38,14 +38,14 @@ export function bytesOf(value: Bytes): string {
 /** The range end that means "no upper bound". */
 const openEnd = '\0';
 
-export function rangeOf(range: Range): { readonly key: string; readonly rangeEnd?: string } {
-  if (typeof range === 'string' || range instanceof Uint8Array) return { key: bytesOf(range) };
+export function toKeyRange(range: Range): { readonly key: string; readonly rangeEnd?: string } {
+  if (typeof range === 'string' || range instanceof Uint8Array) return { key: toByteString(range) };
   if ('prefix' in range) {
-    const prefix = bytesOf(range.prefix);
+    const prefix = toByteString(range.prefix);
     return { key: prefix === '' ? openEnd : prefix, rangeEnd: endOfPrefix(prefix) };
   }
-  const from = bytesOf(range.from);
-  const rangeEnd = range.to === undefined ? openEnd : bytesOf(range.to);
+  const from = toByteString(range.from);
+  const rangeEnd = range.to === undefined ? openEnd : toByteString(range.to);
   return { key: from === '' ? openEnd : from, rangeEnd };
 }
 
@@ -56,12 +56,12 @@ export function endOfPrefix(prefix: string): string {
   return trimmed.slice(0, -1) + String.fromCharCode(trimmed.charCodeAt(trimmed.length - 1) + 1);
 }
 
-export function keyValueOf({ key, value, ...rest }: KeyValueMessage): KeyValue {
+export function toKeyValue({ key, value, ...rest }: KeyValueMessage): KeyValue {
   const keyBytes = Buffer.from(key, 'latin1');
   const valueBytes = Buffer.from(value, 'latin1');
   return { key: keyBytes.toString(), value: valueBytes.toString(), keyBytes, valueBytes, ...rest };
 }
 
-export function optionalKeyValue(message: KeyValueMessage | undefined): KeyValue | undefined {
-  return message === undefined ? undefined : keyValueOf(message);
+export function toOptionalKeyValue(message: KeyValueMessage | undefined): KeyValue | undefined {
+  return message === undefined ? undefined : toKeyValue(message);
 }

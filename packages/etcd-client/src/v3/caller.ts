@@ -6,11 +6,16 @@ import type { MessageOf, Rpc, RpcName, Sparse } from '@corral/etcd3';
 import { parseJson } from '../answers.js';
 import { isUnknownPath, v3Rules } from '../api-rules.js';
 import { EtcdSender } from '../client.js';
-import type { Answered, CallOptions, EtcdClientOptions } from '../client.js';
+import type { EndpointResponse, CallOptions, EtcdClientOptions } from '../client.js';
 import { ClientError } from '../errors.js';
 import { Connections } from '../request.js';
-import type { AnswerStream, Exchange } from '../request.js';
-import { Etcd3ApiError, isEtcd3Failure, tokenRefusals, unknownOutcome } from './errors.js';
+import type { ResponseStream, Exchange } from '../request.js';
+import {
+  Etcd3ApiError,
+  isEtcd3Failure,
+  staleTokenMessages,
+  unknownOutcomeError,
+} from './errors.js';
 import { GrpcConnections } from './grpc-connections.js';
 import { Login } from './login.js';
 
@@ -21,10 +26,10 @@ export type Etcd3Options = Omit<EtcdClientOptions, 'exchange' | 'rounds'> & {
 export type RequestOf<Name extends RpcName> = Sparse<MessageOf<(typeof rpcs)[Name]['request']>>;
 export type ResponseOf<Name extends RpcName> = MessageOf<(typeof rpcs)[Name]['response']>;
 /** The response to a call, with the endpoint that sent it. */
-export type AnswerOf<Name extends RpcName> = ResponseOf<Name> & { readonly endpoint: string };
+export type CallResult<Name extends RpcName> = ResponseOf<Name> & { readonly endpoint: string };
 
 /** A handle for a background task. `signal` aborts when the handle is disposed or the client closes. */
-export type Work = Disposable & { readonly signal: AbortSignal };
+export type BackgroundTask = Disposable & { readonly signal: AbortSignal };
 
 /** Calls that are read-only or idempotent, and can be retried on any endpoint. */
 const idempotentRpcs: ReadonlySet<RpcName> = new Set<RpcName>([
@@ -67,7 +72,7 @@ export class Etcd3Caller {
   }
 
   /** Registers a background task, such as a watch or a lease's keep-alive loop. */
-  begin(): Work {
+  begin(): BackgroundTask {
     // Each task gets its own controller, because a shared signal would keep a reference to every
     // task forever.
     const controller = new AbortController();
@@ -90,7 +95,7 @@ export class Etcd3Caller {
     name: Name,
     request: RequestOf<Name>,
     options: CallOptions & { readonly repeats?: boolean } = {},
-  ): Promise<AnswerOf<Name>> {
+  ): Promise<CallResult<Name>> {
     const rpc = lookUpRpc(name);
     const body = writeJson(rpc.request, request);
     if (body.includes('\\udc') && rawBytePattern.test(body))
@@ -98,8 +103,8 @@ export class Etcd3Caller {
     const idempotent = options.repeats ?? idempotentRpcs.has(name);
     const { signal, timeoutMs = this.#sender.timeoutMs } = options;
     const deadline = this.clock.now() + timeoutMs;
-    const send = (path: string): Promise<Answered> => {
-      const sendWith = (headers: Readonly<Record<string, string>>): Promise<Answered> => {
+    const send = (path: string): Promise<EndpointResponse> => {
+      const sendWith = (headers: Readonly<Record<string, string>>): Promise<EndpointResponse> => {
         const message = { ...postDefaults, path, body, headers, signal };
         return this.#sender.send(message, { idempotent, timeoutMs: deadline - this.clock.now() });
       };
@@ -177,9 +182,9 @@ export class Etcd3Caller {
   }
 
   async #sendAuthenticated(
-    sendWith: (headers: Readonly<Record<string, string>>) => Promise<Answered>,
+    sendWith: (headers: Readonly<Record<string, string>>) => Promise<EndpointResponse>,
     { signal, deadline }: { readonly signal: AbortSignal | undefined; readonly deadline: number },
-  ): Promise<Answered> {
+  ): Promise<EndpointResponse> {
     const login = this.#login;
     if (login === undefined) return sendWith({});
     const token = await login.token(signal, deadline - this.clock.now());
@@ -217,15 +222,15 @@ function authorizationHeader(token: string | undefined): Readonly<Record<string,
 }
 
 /** A request whose token was rejected was not executed, so it can be sent again. */
-function isTokenRejected({ status, body }: Answered): boolean {
+function isTokenRejected({ status, body }: EndpointResponse): boolean {
   if (status !== 400 && status !== 401) return false;
   const message = parseJson(body)?.['message'];
-  return tokenRefusals.some((rejection) => rejection === message);
+  return staleTokenMessages.some((rejection) => rejection === message);
 }
 
 function decodeResponse<T extends object>(
   rpc: Rpc<object, T>,
-  { body, endpoint }: Answered,
+  { body, endpoint }: EndpointResponse,
   isRead: boolean,
 ): T {
   try {
@@ -259,7 +264,7 @@ function decodeStreamLine<T extends object>(
  * log. The write may still be applied if the server gave up waiting (408, or 499 since etcd 3.6) or
  * failed (grpc-gateway, HTTPStatusFromCode).
  */
-function toCallError({ status, body, endpoint }: Answered, isRead: boolean): Error {
+function toCallError({ status, body, endpoint }: EndpointResponse, isRead: boolean): Error {
   const json = parseJson(body);
   const message = json?.['message'] ?? json?.['error'];
   const text = typeof message === 'string' ? message : `${status}: ${body.trim().slice(0, 200)}`;
@@ -267,7 +272,7 @@ function toCallError({ status, body, endpoint }: Answered, isRead: boolean): Err
   const isDefiniteRejection = status >= 400 && status < 500 && status !== 408 && status !== 499;
   if (isRead || isDefiniteRejection || message === failures.notForLearners.message)
     return new Etcd3ApiError(code, text, endpoint);
-  return unknownOutcome(endpoint, code, text);
+  return unknownOutcomeError(endpoint, code, text);
 }
 
 /**
@@ -278,14 +283,14 @@ function fallbackGrpcCode(status: number): number {
   return status === 404 ? 12 : 2;
 }
 
-async function readStreamError(response: AnswerStream, endpoint: string): Promise<Error> {
+async function readStreamError(response: ResponseStream, endpoint: string): Promise<Error> {
   let body = '';
   for await (const chunk of response.setEncoding('utf8')) body += String(chunk);
   const { statusCode: status = 0, headers } = response;
   return toCallError({ status, headers, body, endpoint }, true);
 }
 
-async function* readLines(response: AnswerStream): AsyncGenerator<string, void, undefined> {
+async function* readLines(response: ResponseStream): AsyncGenerator<string, void, undefined> {
   // A message can span many chunks, so collect its parts and join them only once.
   let lineParts: string[] = [];
   for await (const chunk of response.setEncoding('utf8') as AsyncIterable<string>) {

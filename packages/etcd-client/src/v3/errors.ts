@@ -24,7 +24,7 @@ export function isEtcd3Failure(
 }
 
 /** The error messages that mean that logging in again will yield a valid token. */
-export const tokenRefusals: readonly string[] = [
+export const staleTokenMessages: readonly string[] = [
   failures.invalidAuthToken.message,
   failures.emptyUserName.message,
   failures.oldAuthRevision.message,
@@ -34,7 +34,11 @@ export const tokenRefusals: readonly string[] = [
  * The error for a write to which the server responded with `message` in place of a result. The
  * write may still be applied.
  */
-export function unknownOutcome(endpoint: string, status: number, message: string): ClientError {
+export function unknownOutcomeError(
+  endpoint: string,
+  status: number,
+  message: string,
+): ClientError {
   return new ClientError(
     'E_UNKNOWN_OUTCOME',
     `${endpoint} returned no result: ${message}. The write may still be applied; check ` +

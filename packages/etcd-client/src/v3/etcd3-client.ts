@@ -1,13 +1,13 @@
 // The v3 client that applications use, with one instance per cluster.
 import type { RpcName } from '@corral/etcd3';
-import { bytesOf, keyValueOf, optionalKeyValue, rangeOf } from './bytes.js';
+import { toByteString, toKeyValue, toOptionalKeyValue, toKeyRange } from './bytes.js';
 import type { Bytes, KeyValue, Range } from './bytes.js';
 import { Etcd3Caller } from './caller.js';
 import type { CallOptions } from '../client.js';
-import type { AnswerOf, Etcd3Options, RequestOf } from './caller.js';
+import type { CallResult, Etcd3Options, RequestOf } from './caller.js';
 import { Lease } from './lease.js';
-import { queueUp } from './lock.js';
-import { changesNothing, resultOf, txnRequestOf } from './transaction.js';
+import { enqueueAndWait } from './lock.js';
+import { isReadOnly, toOperationResult, toTxnRequest } from './transaction.js';
 import type { OperationResult, Transaction } from './transaction.js';
 import { watchRange } from './watch.js';
 import type { WatchEvent, WatchOptions } from './watch.js';
@@ -31,9 +31,12 @@ export type ListOptions = ReadOptions & {
 };
 
 /** A result plus the store revision (for a write, the revision that it created) and the endpoint that responded. */
-export type Answered<Result> = Result & { readonly revision: number; readonly endpoint: string };
+export type WithMetadata<Result> = Result & {
+  readonly revision: number;
+  readonly endpoint: string;
+};
 
-export type Listed = {
+export type ListResult = {
   readonly kvs: readonly KeyValue[];
   /** The number of keys in the range, regardless of `limit`. */
   readonly count: number;
@@ -64,14 +67,14 @@ export class Etcd3Client implements AsyncDisposable {
   }
 
   /** Lists the keys in a range, sorted. */
-  async list(range: Range, options: ListOptions = {}): Promise<Answered<Listed>> {
+  async list(range: Range, options: ListOptions = {}): Promise<WithMetadata<ListResult>> {
     const { revision, serializable, limit, sortBy = 'key', ...callOptions } = options;
     const sortTarget = sortTargets.indexOf(sortBy);
     // Without a sort order, etcd applies the limit before it sorts.
     const sortOrder = sortTarget === 0 ? 0 : ascending;
-    const request = { ...rangeOf(range), revision, serializable, limit, sortTarget, sortOrder };
+    const request = { ...toKeyRange(range), revision, serializable, limit, sortTarget, sortOrder };
     const response = await this.#caller.call('range', request, callOptions);
-    return withMetadata(response, { kvs: response.kvs.map(keyValueOf), count: response.count });
+    return withMetadata(response, { kvs: response.kvs.map(toKeyValue), count: response.count });
   }
 
   /** Without `lease`, the key is permanent, even if it had a lease before. */
@@ -79,26 +82,26 @@ export class Etcd3Client implements AsyncDisposable {
     key: Bytes,
     value: Bytes,
     options: ChangeOptions & { readonly lease?: bigint } = {},
-  ): Promise<Answered<{ readonly previous: KeyValue | undefined }>> {
+  ): Promise<WithMetadata<{ readonly previous: KeyValue | undefined }>> {
     const { lease, previous: prevKv, ...callOptions } = options;
-    const request = { key: bytesOf(key), value: bytesOf(value), lease, prevKv };
+    const request = { key: toByteString(key), value: toByteString(value), lease, prevKv };
     const response = await this.#caller.call('put', request, callOptions);
-    return withMetadata(response, { previous: optionalKeyValue(response.prevKv) });
+    return withMetadata(response, { previous: toOptionalKeyValue(response.prevKv) });
   }
 
   async delete(
     range: Range,
     options: ChangeOptions = {},
-  ): Promise<Answered<{ readonly deleted: number; readonly previous: readonly KeyValue[] }>> {
+  ): Promise<WithMetadata<{ readonly deleted: number; readonly previous: readonly KeyValue[] }>> {
     const { previous: prevKv, ...callOptions } = options;
     const response = await this.#caller.call(
       'deleteRange',
-      { ...rangeOf(range), prevKv },
+      { ...toKeyRange(range), prevKv },
       callOptions,
     );
     return withMetadata(response, {
       deleted: response.deleted,
-      previous: response.prevKvs.map(keyValueOf),
+      previous: response.prevKvs.map(toKeyValue),
     });
   }
 
@@ -107,13 +110,13 @@ export class Etcd3Client implements AsyncDisposable {
     transaction: Transaction,
     options: CallOptions = {},
   ): Promise<
-    Answered<{ readonly succeeded: boolean; readonly results: readonly OperationResult[] }>
+    WithMetadata<{ readonly succeeded: boolean; readonly results: readonly OperationResult[] }>
   > {
-    const repeats = changesNothing(transaction);
-    const request = txnRequestOf(transaction);
+    const repeats = isReadOnly(transaction);
+    const request = toTxnRequest(transaction);
     const response = await this.#caller.call('txn', request, { ...options, repeats });
     const { succeeded, responses } = response;
-    return withMetadata(response, { succeeded, results: responses.map(resultOf) });
+    return withMetadata(response, { succeeded, results: responses.map(toOperationResult) });
   }
 
   /** Yields every change in a range exactly once and in order, starting now or at a given revision. */
@@ -138,7 +141,7 @@ export class Etcd3Client implements AsyncDisposable {
     const lease = await this.lease(ttlSeconds, options);
     const waitSignal = signal === undefined ? lease.lost : AbortSignal.any([signal, lease.lost]);
     try {
-      const { key } = await queueUp(this.#caller, { name, lease }, waitSignal);
+      const { key } = await enqueueAndWait(this.#caller, { name, lease }, waitSignal);
       waitSignal.throwIfAborted();
       const release = (): Promise<void> => lease.revoke();
       const keyText = Buffer.from(key, 'latin1').toString();
@@ -154,7 +157,7 @@ export class Etcd3Client implements AsyncDisposable {
     name: Name,
     request: RequestOf<Name>,
     options: CallOptions = {},
-  ): Promise<AnswerOf<Name>> {
+  ): Promise<CallResult<Name>> {
     return this.#caller.call(name, request, options);
   }
 
@@ -178,8 +181,8 @@ const ascending = 1;
 const sortTargets = ['key', 'version', 'createRevision', 'modRevision', 'value'];
 
 function withMetadata<Result extends object>(
-  { header, endpoint }: AnswerOf<'range' | 'put' | 'deleteRange' | 'txn'>,
+  { header, endpoint }: CallResult<'range' | 'put' | 'deleteRange' | 'txn'>,
   result: Result,
-): Answered<Result> {
+): WithMetadata<Result> {
   return { ...result, revision: header?.revision ?? 0, endpoint };
 }

@@ -7,7 +7,7 @@ import { connect as connectTls } from 'node:tls';
 import {
   httpStatusOf,
   readJson,
-  rpcOfGatewayPath,
+  rpcsByGatewayPath,
   rpcs,
   writeJson,
   writeJsonFailure,
@@ -15,8 +15,8 @@ import {
   writeJsonStreamFailure,
 } from '@corral/etcd3';
 import type { Failure, Rpc } from '@corral/etcd3';
-import { Messages, framed } from '@corral/grpc/messages';
-import { serverIdentity, systemClock, unbracketed } from '@corral/kit';
+import { MessageSplitter, frameMessage } from '@corral/grpc/messages';
+import { serverIdentityOptions, systemClock, unbracketHost } from '@corral/kit';
 import { Connections } from '../request.js';
 import type {
   ConnectionOptions,
@@ -130,7 +130,7 @@ export class GrpcConnections implements Exchange {
       stream.close(cancelCode);
     };
     const pendingResponse = toGatewayResponse(stream, rpc);
-    stream.end(framed(rpc.request.encode(readJson(rpc.request, request.body ?? ''))));
+    stream.end(frameMessage(rpc.request.encode(readJson(rpc.request, request.body ?? ''))));
     return pendingResponse.then(
       (response) => ({ ok: true, response, done, endedBy: () => abortReason }),
       (error: unknown) => {
@@ -177,7 +177,7 @@ export class GrpcConnections implements Exchange {
   #connect(endpoint: string): Promise<Session> {
     const { ca, cert, key, ciphers, dialMap, dialTimeoutMs = 1_000 } = this.#options;
     const { hostname, port } = new URL(endpoint);
-    const name = unbracketed(hostname);
+    const name = unbracketHost(hostname);
     return new Promise((resolve) => {
       const socket = connectTls({
         host: dialMap?.(name) ?? name,
@@ -188,7 +188,7 @@ export class GrpcConnections implements Exchange {
         cert,
         key,
         ciphers,
-        ...serverIdentity(name, this.#options.takesAnyCertificate),
+        ...serverIdentityOptions(name, this.#options.takesAnyCertificate),
       });
       const dialTimer = systemClock.setTimer(dialTimeoutMs, () => {
         socket.destroy(new Error('dial timed out'));
@@ -217,7 +217,7 @@ export class GrpcConnections implements Exchange {
 
 /** Returns the RPC that a gateway request stands for, or undefined if the request must be sent as plain HTTP. */
 function findRpc(endpoint: string, { method, path }: HttpRequest): AnyRpc | undefined {
-  const name = method === 'POST' ? rpcOfGatewayPath.get(path) : undefined;
+  const name = method === 'POST' ? rpcsByGatewayPath.get(path) : undefined;
   if (name === undefined || !URL.canParse(endpoint)) return undefined;
   return endpoint.startsWith('https:') ? rpcs[name] : undefined;
 }
@@ -266,7 +266,7 @@ function toGatewayResponse(stream: ClientHttp2Stream, rpc: AnyRpc): Promise<Gate
       );
       async function* body(): AsyncGenerator<string, void, undefined> {
         let count = 0;
-        const messages = new Messages();
+        const messages = new MessageSplitter();
         for await (const chunk of stream as AsyncIterable<Buffer>) {
           for (const message of messages.read(chunk)) {
             const decoded = rpc.response.decode(message);

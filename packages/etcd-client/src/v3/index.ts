@@ -2,17 +2,29 @@
 
 export { Etcd3Client } from './etcd3-client.js';
 export type {
-  Answered,
+  WithMetadata,
   ChangeOptions,
   ListOptions,
-  Listed,
+  ListResult,
   Lock,
   ReadOptions,
 } from './etcd3-client.js';
 export type { Bytes, KeyValue, Range } from './bytes.js';
 export type { CallOptions } from '../client.js';
-export type { AnswerOf, Etcd3Options, RequestOf } from './caller.js';
+export type { CallResult, Etcd3Options, RequestOf } from './caller.js';
 export type { Condition, Operation, OperationResult, Transaction } from './transaction.js';
 export type { WatchEvent, WatchOptions } from './watch.js';
 export type { Lease } from './lease.js';
 export { Etcd3ApiError } from './errors.js';
+
+// Deprecated aliases for names that earlier releases exported.
+export type {
+  /** @deprecated Use `WithMetadata`. */
+  WithMetadata as Answered,
+  /** @deprecated Use `ListResult`. */
+  ListResult as Listed,
+} from './etcd3-client.js';
+export type {
+  /** @deprecated Use `CallResult`. */
+  CallResult as AnswerOf,
+} from './caller.js';

@@ -1,6 +1,6 @@
 // A lease that is kept alive until it is revoked or lost.
 import { failures } from '@corral/etcd3';
-import type { Etcd3Caller, Work } from './caller.js';
+import type { Etcd3Caller, BackgroundTask } from './caller.js';
 import { isEtcd3Failure } from './errors.js';
 
 export class Lease implements AsyncDisposable {
@@ -9,7 +9,7 @@ export class Lease implements AsyncDisposable {
   readonly ttl: number;
   readonly #caller: Etcd3Caller;
   readonly #lost = new AbortController();
-  readonly #renewals: Work;
+  readonly #renewals: BackgroundTask;
   #isRevokeRequested = false;
   #isRevoked = false;
 

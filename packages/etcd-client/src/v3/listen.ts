@@ -7,7 +7,7 @@ import type { Etcd3Caller, RequestOf, ResponseOf } from './caller.js';
 const silenceMs = 2_000;
 
 /** Throws the same errors as `Etcd3Caller.stream`. */
-export async function* listen<Name extends RpcName>(
+export async function* monitoredStream<Name extends RpcName>(
   caller: Etcd3Caller,
   endpoint: string,
   name: Name,
@@ -15,7 +15,7 @@ export async function* listen<Name extends RpcName>(
   signal: AbortSignal,
 ): AsyncGenerator<ResponseOf<Name>, void, undefined> {
   const controller = new AbortController();
-  const streamSignal = anyOf(controller.signal, signal);
+  const streamSignal = combineSignals(controller.signal, signal);
   let hasReceived = false;
   const probeWhenSilent = async (): Promise<void> => {
     while (!streamSignal.aborted) {
@@ -37,6 +37,6 @@ export async function* listen<Name extends RpcName>(
   }
 }
 
-export function anyOf(first: AbortSignal, second: AbortSignal | undefined): AbortSignal {
+export function combineSignals(first: AbortSignal, second: AbortSignal | undefined): AbortSignal {
   return second === undefined ? first : AbortSignal.any([first, second]);
 }

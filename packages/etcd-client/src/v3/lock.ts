@@ -1,6 +1,6 @@
 // A lease-based lock that is compatible with etcd's own clients and etcdctl. Each contender creates
 // a key under the lock's name, and the oldest key holds the lock.
-import { bytesOf, endOfPrefix } from './bytes.js';
+import { toByteString, endOfPrefix } from './bytes.js';
 import type { Bytes } from './bytes.js';
 import type { Etcd3Caller } from './caller.js';
 import type { Lease } from './lease.js';
@@ -19,7 +19,7 @@ const latestFirst = { sortTarget: 2, sortOrder: 2 };
  * Puts a key with `value` into the queue `name`, and resolves when that key is the oldest. A caller
  * that gives up early must delete the key or revoke the lease.
  */
-export async function queueUp(
+export async function enqueueAndWait(
   caller: Etcd3Caller,
   {
     name,
@@ -28,12 +28,12 @@ export async function queueUp(
   }: { readonly name: Bytes; readonly lease: Lease; readonly value?: Bytes },
   signal?: AbortSignal,
 ): Promise<QueueEntry> {
-  const prefix = `${bytesOf(name)}/`;
+  const prefix = `${toByteString(name)}/`;
   const range = { key: prefix, rangeEnd: endOfPrefix(prefix) };
   const key = `${prefix}${BigInt.asUintN(64, lease.id).toString(16)}`;
   const enqueueRequest = {
     compare: [{ key, target: 1, createRevision: 0 }],
-    success: [{ requestPut: { key, value: bytesOf(value), lease: lease.id } }],
+    success: [{ requestPut: { key, value: toByteString(value), lease: lease.id } }],
     failure: [{ requestRange: { key } }],
   };
   // A retry is safe, because the transaction writes nothing if the key already exists.

@@ -1,6 +1,6 @@
 // The transaction types that applications use, and their conversion to v3 messages.
 import type { MessageOf, Sparse, compare, responseOp } from '@corral/etcd3';
-import { bytesOf, keyValueOf, rangeOf } from './bytes.js';
+import { toByteString, toKeyValue, toKeyRange } from './bytes.js';
 import type { Bytes, KeyValue, Range } from './bytes.js';
 import type { RequestOf } from './caller.js';
 
@@ -42,7 +42,7 @@ const compareTargets = ['value', 'version', 'createRevision', 'modRevision', 'le
 const kinds = ['get', 'put', 'delete'] as const;
 
 /** Throws a `TypeError` for a malformed condition or operation, because not every caller is type-checked. */
-export function txnRequestOf(transaction: Transaction): RequestOf<'txn'> {
+export function toTxnRequest(transaction: Transaction): RequestOf<'txn'> {
   validateFields('a transaction', transaction, ['if', 'then', 'else']);
   return {
     compare: (transaction.if ?? []).map(toCompare),
@@ -51,7 +51,7 @@ export function txnRequestOf(transaction: Transaction): RequestOf<'txn'> {
   };
 }
 
-export function changesNothing(transaction: Transaction): boolean {
+export function isReadOnly(transaction: Transaction): boolean {
   const operations = [...(transaction.then ?? []), ...(transaction.else ?? [])];
   return operations.every((operation) => 'get' in operation);
 }
@@ -63,8 +63,8 @@ function toCompare(condition: Condition): Sparse<MessageOf<typeof compare>> {
     throw new TypeError(
       `the operator of a condition must be =, !=, < or >, not ${String(condition.is)}`,
     );
-  const common = { key: bytesOf(condition.key), result };
-  if ('value' in condition) return { ...common, target: 3, value: bytesOf(condition.value) };
+  const common = { key: toByteString(condition.key), result };
+  if ('value' in condition) return { ...common, target: 3, value: toByteString(condition.value) };
   if ('version' in condition) return { ...common, target: 0, version: condition.version };
   if ('lease' in condition) return { ...common, target: 4, lease: condition.lease };
   return 'createRevision' in condition
@@ -74,13 +74,13 @@ function toCompare(condition: Condition): Sparse<MessageOf<typeof compare>> {
 
 function toRequestOp(operation: Operation): NonNullable<RequestOf<'txn'>['success']>[number] {
   validateFields('an operation', operation, [...kinds, 'value', 'lease', 'previous'], kinds);
-  if ('get' in operation) return { requestRange: rangeOf(operation.get) };
+  if ('get' in operation) return { requestRange: toKeyRange(operation.get) };
   const { previous: prevKv } = operation;
   if ('delete' in operation) {
-    return { requestDeleteRange: { ...rangeOf(operation.delete), prevKv } };
+    return { requestDeleteRange: { ...toKeyRange(operation.delete), prevKv } };
   }
   const { put, value, lease } = operation;
-  return { requestPut: { key: bytesOf(put), value: bytesOf(value), lease, prevKv } };
+  return { requestPut: { key: toByteString(put), value: toByteString(value), lease, prevKv } };
 }
 
 /** Throws unless `value` has only allowed fields, and exactly one of those in `oneOf`. */
@@ -102,9 +102,9 @@ function validateFields(
   );
 }
 
-export function resultOf(response: MessageOf<typeof responseOp>): OperationResult {
+export function toOperationResult(response: MessageOf<typeof responseOp>): OperationResult {
   const { responseRange, responsePut, responseDeleteRange } = response;
   const replaced = responsePut?.prevKv;
   const kvs = responseRange?.kvs ?? responseDeleteRange?.prevKvs ?? (replaced ? [replaced] : []);
-  return { kvs: kvs.map(keyValueOf) };
+  return { kvs: kvs.map(toKeyValue) };
 }

@@ -4,11 +4,11 @@ import { failures } from '@corral/etcd3';
 import type { WatchResponse } from '@corral/etcd3';
 import { backoff } from '@corral/kit';
 import { ClientError } from '../errors.js';
-import { keyValueOf, optionalKeyValue, rangeOf } from './bytes.js';
+import { toKeyValue, toOptionalKeyValue, toKeyRange } from './bytes.js';
 import type { KeyValue, Range } from './bytes.js';
 import type { Etcd3Caller, RequestOf } from './caller.js';
-import { Etcd3ApiError, isEtcd3Failure, tokenRefusals } from './errors.js';
-import { anyOf, listen } from './listen.js';
+import { Etcd3ApiError, isEtcd3Failure, staleTokenMessages } from './errors.js';
+import { combineSignals, monitoredStream } from './listen.js';
 
 export type WatchOptions = {
   /** The first revision to report. By default, the watch reports changes made after the first call to `next()`. */
@@ -34,12 +34,12 @@ export async function* watchRange(
   range: Range,
   { fromRevision = 0, previous = false, signal }: WatchOptions,
 ): AsyncGenerator<WatchEvent, void, undefined> {
-  const request = { ...rangeOf(range), startRevision: fromRevision, prevKv: previous };
+  const request = { ...toKeyRange(range), startRevision: fromRevision, prevKv: previous };
   for await (const { events } of watchResponses(caller, request, signal)) {
     for (const { type, kv, prevKv } of events) {
       if (kv === undefined) continue;
-      const previousKeyValue = optionalKeyValue(prevKv);
-      yield { type: type === 1 ? 'delete' : 'put', kv: keyValueOf(kv), previous: previousKeyValue };
+      const previousKeyValue = toOptionalKeyValue(prevKv);
+      yield { type: type === 1 ? 'delete' : 'put', kv: toKeyValue(kv), previous: previousKeyValue };
     }
   }
 }
@@ -56,7 +56,7 @@ export async function* watchResponses(
   onStarted?: (revision: number) => void,
 ): AsyncGenerator<WatchResponse, void, undefined> {
   using task = caller.begin();
-  const signal = anyOf(task.signal, userSignal);
+  const signal = combineSignals(task.signal, userSignal);
   const isAborted = (): boolean => signal.aborted;
   let startRevision = request.startRevision ?? 0;
   // A member sends no progress notifications for a watch that starts at a future revision, so start
@@ -88,7 +88,13 @@ export async function* watchResponses(
     };
     rewind = 0;
     try {
-      for await (const response of listen(caller, endpoint, 'watch', { createRequest }, signal)) {
+      for await (const response of monitoredStream(
+        caller,
+        endpoint,
+        'watch',
+        { createRequest },
+        signal,
+      )) {
         retryBackoff.reset();
         if (response.canceled) throw cancellationError(response, endpoint);
         if (response.created) continue;
@@ -150,6 +156,6 @@ function isTransient(error: unknown): boolean {
 function isStaleTokenError(error: unknown): boolean {
   return (
     error instanceof Etcd3ApiError &&
-    tokenRefusals.some((message) => error.message.includes(message))
+    staleTokenMessages.some((message) => error.message.includes(message))
   );
 }

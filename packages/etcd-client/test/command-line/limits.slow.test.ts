@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { patient } from '../support/etcdctl.js';
+import { longTimeouts } from '../support/etcdctl.js';
 import { ourEtcd, startServer } from '../support/servers.js';
 import type { RunningServer } from '../support/servers.js';
 
@@ -36,7 +36,7 @@ it.each([
       PATH: `${join(process.execPath, '..')}:/usr/bin:/bin`,
       ETCDCTL_API: '3',
       ETCDCTL_ENDPOINTS: server.clientUrl,
-      ...patient,
+      ...longTimeouts,
     },
   });
 

@@ -1,31 +1,31 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { foundProgram } from '../../src/command-line/store-program.js';
-import { newFolder } from '../support/fakes.js';
+import { resolveProgram } from '../../src/command-line/store-program.js';
+import { createTempDir } from '../support/fakes.js';
 
 it("finds the store's executable next to etcdctl", () => {
-  const binDir = newFolder();
+  const binDir = createTempDir();
   writeFileSync(join(binDir, 'etcd2'), '');
 
-  expect(foundProgram('etcd2', binDir)).toEqual([join(binDir, 'etcd2')]);
+  expect(resolveProgram('etcd2', binDir)).toEqual([join(binDir, 'etcd2')]);
 });
 
 it("uses the package's .mjs file when the command's name is taken by a directory", () => {
-  const binDir = newFolder();
+  const binDir = createTempDir();
   mkdirSync(join(binDir, 'etcd2'));
   writeFileSync(join(binDir, 'etcd2.mjs'), '');
 
   const command = [process.execPath, join(binDir, 'etcd2.mjs')];
 
-  expect(foundProgram('etcd2', binDir)).toEqual(command);
-  expect(foundProgram('etcd2', newFolder(), binDir)).toEqual(command);
+  expect(resolveProgram('etcd2', binDir)).toEqual(command);
+  expect(resolveProgram('etcd2', createTempDir(), binDir)).toEqual(command);
 });
 
 it('leaves the lookup to PATH for other programs, and when the store is not next to etcdctl', () => {
-  const binDir = newFolder();
+  const binDir = createTempDir();
   writeFileSync(join(binDir, 'sh'), '');
 
-  expect(foundProgram('etcd2', binDir)).toEqual(['etcd2']);
-  expect(foundProgram('sh', binDir)).toEqual(['sh']);
+  expect(resolveProgram('etcd2', binDir)).toEqual(['etcd2']);
+  expect(resolveProgram('sh', binDir)).toEqual(['sh']);
 });

@@ -2,8 +2,8 @@
 // etcd's etcdctl. The behavior that both share is recorded in golden/auth.txt.
 import { once } from 'node:events';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { ours, startEtcdctl } from '../support/etcdctl.js';
-import type { Ran } from '../support/etcdctl.js';
+import { runOurs, startEtcdctl } from '../support/etcdctl.js';
+import type { RunResult } from '../support/etcdctl.js';
 import { fakeMember, sendJson } from '../support/fakes.js';
 import { ourEtcd, startServer } from '../support/servers.js';
 import type { RunningServer } from '../support/servers.js';
@@ -24,7 +24,7 @@ describe('the password prompt', () => {
     const [code] = (await once(child, 'close')) as [number];
 
     expect([stdout, code]).toEqual(['New password: \nUser bob created\n', 0]);
-    expect(JSON.parse(member.seen[0]?.body ?? '')).toMatchObject({ user: 'bob', password });
+    expect(JSON.parse(member.requests[0]?.body ?? '')).toMatchObject({ user: 'bob', password });
   });
 });
 
@@ -32,8 +32,8 @@ describe('improvements over the original etcdctl', () => {
   let server: RunningServer;
   // On a busy machine, hashing a password exceeds etcdctl's default timeout of two seconds.
   const timeoutFlags = ['--timeout', '60s', '--total-timeout', '60s'];
-  const run = (line: string, environment = {}): Promise<Ran> =>
-    ours([...timeoutFlags, ...line.split(' ')], {
+  const run = (line: string, environment = {}): Promise<RunResult> =>
+    runOurs([...timeoutFlags, ...line.split(' ')], {
       endpoints: server.clientUrl,
       input: '',
       environment,

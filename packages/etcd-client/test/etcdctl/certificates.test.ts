@@ -1,23 +1,23 @@
 // Tests which certificates etcdctl accepts, and its messages for the ones that it rejects.
 import { appendFileSync, readFileSync } from 'node:fs';
-import { opensslFound } from '@corral/kit/testing';
-import type { Wanted } from '@corral/kit/testing';
+import { hasOpenssl } from '@corral/kit/testing';
+import type { IssueOptions } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
-import { ours } from '../support/etcdctl.js';
-import { fakeCertified } from '../support/fakes.js';
+import { runOurs } from '../support/etcdctl.js';
+import { fakeTlsWithNewCa } from '../support/fakes.js';
 
-const serve = (certificateOptions: Wanted): ReturnType<typeof fakeCertified> =>
-  fakeCertified(certificateOptions, (_request, response) => {
+const serve = (certificateOptions: IssueOptions): ReturnType<typeof fakeTlsWithNewCa> =>
+  fakeTlsWithNewCa(certificateOptions, (_request, response) => {
     response.end('{"action":"get","node":{"key":"/a","value":"here"}}');
   });
 
-describe.runIf(opensslFound)('certificate verification', () => {
+describe.runIf(hasOpenssl)('certificate verification', () => {
   const getArgs = ['--no-sync', 'get', '/a'];
 
   it('rejects a SHA-1 server certificate with advice if only its CA is in the CA file', async () => {
     const { url: endpoints, ca } = await serve({ digest: 'sha1' });
 
-    const result = await ours(['--ca-file', ca, ...getArgs], { endpoints });
+    const result = await runOurs(['--ca-file', ca, ...getArgs], { endpoints });
 
     expect(result.stderr).toContain('too weak. The certificate is signed with SHA-1 or MD5.');
   });
@@ -26,7 +26,7 @@ describe.runIf(opensslFound)('certificate verification', () => {
     const { url: endpoints, ca, cert } = await serve({ digest: 'sha1' });
     appendFileSync(ca, readFileSync(cert));
 
-    const result = await ours(['--ca-file', ca, ...getArgs], { endpoints });
+    const result = await runOurs(['--ca-file', ca, ...getArgs], { endpoints });
 
     expect(result).toEqual({ stdout: 'here\n', stderr: '', code: 0 });
   });
@@ -34,7 +34,7 @@ describe.runIf(opensslFound)('certificate verification', () => {
   it('rejects a server certificate from an unknown CA with advice', async () => {
     const { url: endpoints } = await serve({});
 
-    const result = await ours(getArgs, { endpoints });
+    const result = await runOurs(getArgs, { endpoints });
 
     // OpenSSL's message depends on whether the server also sends its CA certificate.
     expect(result.stderr).toMatch(/certificate.*\. Pass its CA certificate with --ca-file/);
@@ -43,7 +43,7 @@ describe.runIf(opensslFound)('certificate verification', () => {
   it('rejects an expired server certificate and says so', async () => {
     const { url: endpoints, ca } = await serve({ days: 0 });
 
-    const result = await ours(['--ca-file', ca, ...getArgs], { endpoints });
+    const result = await runOurs(['--ca-file', ca, ...getArgs], { endpoints });
 
     expect(result.stderr).toContain('certificate has expired. The server needs a new certificate');
   });
@@ -52,7 +52,7 @@ describe.runIf(opensslFound)('certificate verification', () => {
     const { url: endpoints, ca, cert } = await serve({});
     const key = cert.replace(/crt$/, 'key');
 
-    const result = await ours(
+    const result = await runOurs(
       ['--cert-file', key, '--key-file', key, '--ca-file', ca, ...getArgs],
       {
         endpoints,

@@ -5,8 +5,8 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { poll, systemClock } from '@corral/kit';
-import { ours } from '../support/etcdctl.js';
-import { installed, ourEtcd, realEtcdctl, startServer } from '../support/servers.js';
+import { runOurs } from '../support/etcdctl.js';
+import { areInstalled, ourEtcd, realEtcdctl, startServer } from '../support/servers.js';
 import type { RunningServer } from '../support/servers.js';
 
 const program = join(import.meta.dirname, '../../bin/etcdctl.js');
@@ -19,12 +19,12 @@ let firstIndex = '';
 beforeAll(async () => {
   server = await startServer(ourEtcd);
   const endpoints = server.clientUrl;
-  const { stdout } = await ours(['-o', 'json', 'set', '/before', '1'], { endpoints });
+  const { stdout } = await runOurs(['-o', 'json', 'set', '/before', '1'], { endpoints });
   firstIndex = String(
     (JSON.parse(stdout) as { node: { modifiedIndex: number } }).node.modifiedIndex,
   );
   const history = ['set /w/a 1', 'mkdir /w/dir', 'set /w/a 2', 'rm /w/a', 'mk /w/b 3'];
-  for (const line of history) await ours(line.split(' '), { endpoints });
+  for (const line of history) await runOurs(line.split(' '), { endpoints });
 });
 afterAll(() => server?.stop());
 
@@ -36,7 +36,7 @@ async function runUntilLines(
 ): Promise<{
   readonly printed: readonly string[];
   readonly stderr: string;
-  readonly end: unknown;
+  readonly exit: unknown;
 }> {
   const child = spawn(command, args, {
     stdio: ['ignore', 'pipe', 'pipe'],
@@ -58,10 +58,10 @@ async function runUntilLines(
   child.kill('SIGINT');
   const exit = await once(child, 'close');
   // exec-watch does not wait for its programs, so they print in any order.
-  return { printed: stdout.trim().split('\n').sort(), stderr, end: exit };
+  return { printed: stdout.trim().split('\n').sort(), stderr, exit };
 }
 
-describe.runIf(installed(realEtcdctl))('commands that run until SIGINT', () => {
+describe.runIf(areInstalled(realEtcdctl))('commands that run until SIGINT', () => {
   it.each<[string, number]>([
     ['watch --forever --after-index FIRST /w/a', 3],
     ['watch --forever --recursive --after-index FIRST /w', 8],

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { describe, expect, it } from 'vitest';
 import { fakeMember, sendJson } from '../support/fakes.js';
 import type { FakeMember } from '../support/fakes.js';
-import { ours, startEtcdctl } from '../support/etcdctl.js';
+import { runOurs, startEtcdctl } from '../support/etcdctl.js';
 
 type Change = { readonly action: string; readonly key: string; readonly dir?: boolean };
 
@@ -31,27 +31,27 @@ async function memberWithHistory(changes: readonly Change[]): Promise<FakeMember
   });
 }
 
-type Invocation = { readonly words: readonly string[]; readonly variables: unknown };
+type Invocation = { readonly args: readonly string[]; readonly variables: unknown };
 
 /** Runs exec-watch until it has started the program `invocationCount` times, then aborts it. */
 async function execWatch(
   member: FakeMember,
   args: readonly string[],
   invocationCount: number,
-): Promise<{ started: readonly Invocation[]; stderr: string; code: number }> {
+): Promise<{ invocations: readonly Invocation[]; stderr: string; code: number }> {
   const controller = new AbortController();
   const invocations: Invocation[] = [];
-  const { stderr, code } = await ours(args, {
+  const { stderr, code } = await runOurs(args, {
     endpoints: member.url,
     signal: controller.signal,
     runProgram: (program, { variables, background }) => {
-      invocations.push({ words: program, variables });
+      invocations.push({ args: program, variables });
       if (invocations.length === invocationCount) controller.abort(new Error('interrupted'));
       // A background program never exits here, which shows that exec-watch does not wait for it.
       return background === true ? new Promise(() => undefined) : Promise.resolve(0);
     },
   });
-  return { started: invocations, stderr, code };
+  return { invocations, stderr, code };
 }
 
 const changes: readonly Change[] = [
@@ -73,9 +73,9 @@ describe('exec-watch', () => {
     expect(result).toEqual({
       code: 0,
       stderr: 'Ignored dir /a/dir change\n',
-      started: [
+      invocations: [
         {
-          words: ['sh', '-c'],
+          args: ['sh', '-c'],
           variables: {
             ETCD_WATCH_ACTION: 'set',
             ETCD_WATCH_MODIFIED_INDEX: '5',
@@ -84,7 +84,7 @@ describe('exec-watch', () => {
           },
         },
         {
-          words: ['sh', '-c'],
+          args: ['sh', '-c'],
           variables: {
             ETCD_WATCH_ACTION: 'delete',
             ETCD_WATCH_MODIFIED_INDEX: '7',
@@ -94,15 +94,15 @@ describe('exec-watch', () => {
         },
       ],
     });
-    expect(member.seen.at(1)?.path).toBe('/v2/keys/a?quorum=true');
-    expect(member.seen.at(2)?.path).toBe('/v2/keys/a?recursive=true&wait=true&waitIndex=5');
+    expect(member.requests.at(1)?.path).toBe('/v2/keys/a?quorum=true');
+    expect(member.requests.at(2)?.path).toBe('/v2/keys/a?recursive=true&wait=true&waitIndex=5');
   });
 
   it('starts at N + 1 with --after-index N', async () => {
     const member = await memberWithHistory(changes);
 
     const args = ['exec-watch', '--after-index', '4', '/a', '--', 'x'];
-    const { started: invocations } = await execWatch(member, args, 1);
+    const { invocations } = await execWatch(member, args, 1);
 
     expect(invocations).toMatchObject([{ variables: { ETCD_WATCH_MODIFIED_INDEX: '5' } }]);
   });
@@ -112,7 +112,7 @@ describe('exec-watch', () => {
     async (args) => {
       const member = await memberWithHistory([]);
 
-      const result = await ours(args, { endpoints: member.url });
+      const result = await runOurs(args, { endpoints: member.url });
 
       expect(result).toEqual({
         stdout: '',
@@ -125,7 +125,7 @@ describe('exec-watch', () => {
   it('exits with 1 when the program cannot be started', async () => {
     const member = await memberWithHistory(changes);
 
-    const result = await ours(['exec-watch', '/a', '--', 'no-such-program'], {
+    const result = await runOurs(['exec-watch', '/a', '--', 'no-such-program'], {
       endpoints: member.url,
       runProgram: () => Promise.reject(new Error('spawn no-such-program ENOENT')),
     });
@@ -147,7 +147,7 @@ describe('exec-watch', () => {
     });
 
     const args = ['exec-watch', '--after-index', '1', '/a', '--', 'x'];
-    const result = await ours(args, { endpoints: member.url });
+    const result = await runOurs(args, { endpoints: member.url });
 
     expect([result.code, result.stderr]).toEqual([
       4,

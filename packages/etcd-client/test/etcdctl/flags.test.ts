@@ -12,8 +12,8 @@ import { commandHelp, globalHelp } from '../../src/etcdctl/help.js';
 
 function parseOrError(line: string): unknown {
   try {
-    const { global, command, flags, words } = parseCommandLine(line.split(' ').filter(Boolean));
-    return [joinValues(global), command, joinValues(flags), words];
+    const { global, command, flags, args } = parseCommandLine(line.split(' ').filter(Boolean));
+    return [joinValues(global), command, joinValues(flags), args];
   } catch (error) {
     if (!(error instanceof EtcdctlUsageError)) throw error;
     return `${error.code}: ${error.message}`;

@@ -9,25 +9,28 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { ours, oursOnBoth, real } from '../support/etcdctl.js';
-import type { Ran } from '../support/etcdctl.js';
+import { runOurs, runOursOnBothApis, runReal } from '../support/etcdctl.js';
+import type { RunResult } from '../support/etcdctl.js';
 import { readGoldens, writeGoldens } from '../support/golden-file.js';
 import type { Golden } from '../support/golden-file.js';
-import { installed, ourEtcd, realEtcd, realEtcdctl, startServer } from '../support/servers.js';
+import { areInstalled, ourEtcd, realEtcd, realEtcdctl, startServer } from '../support/servers.js';
 import type { RunningServer } from '../support/servers.js';
 
 const goldenDir = join(import.meta.dirname, 'golden');
 const isUpdating = process.env['UPDATE_GOLDENS'] === '1';
-const etcdctlFound = installed(realEtcdctl);
-const etcdFound = installed(realEtcd);
+const etcdctlFound = areInstalled(realEtcdctl);
+const etcdFound = areInstalled(realEtcd);
 
-type Runner = typeof ours;
+type Runner = typeof runOurs;
 
 /** On a busy machine, etcdctl's default timeout of two seconds may be too short. */
 const timeoutFlags = ['--timeout', '60s', '--total-timeout', '60s'];
 
 /** Masks the output that varies between servers and between runs. */
-function maskVolatile({ stdout, stderr, code }: Ran, server: RunningServer | undefined): Ran {
+function maskVolatile(
+  { stdout, stderr, code }: RunResult,
+  server: RunningServer | undefined,
+): RunResult {
   const mask = (text: string): string =>
     text
       .replaceAll(server?.clientUrl ?? '-', 'URL')
@@ -74,15 +77,15 @@ class IndexPlaceholders {
     if (this.#firstIndex === '') this.#firstIndex = await this.#currentIndex();
     if (!line.includes('REMOVED')) return line.replace('FIRST', this.#firstIndex);
     const options = { endpoints: this.#endpoints };
-    await ours(['set', '/made', 'again'], options);
+    await runOurs(['set', '/made', 'again'], options);
     const indexBeforeRemoval = await this.#currentIndex();
-    await ours(['rm', '/made'], options);
+    await runOurs(['rm', '/made'], options);
     return line.replace('REMOVED', indexBeforeRemoval);
   }
 
   async #currentIndex(): Promise<string> {
     const args = ['-o', 'json', 'set', '/marks', '1'];
-    const { stdout } = await ours(args, { endpoints: this.#endpoints });
+    const { stdout } = await runOurs(args, { endpoints: this.#endpoints });
     return String((JSON.parse(stdout) as { node: { modifiedIndex: number } }).node.modifiedIndex);
   }
 }
@@ -92,7 +95,7 @@ async function runLine(
   line: string,
   server: RunningServer | undefined,
   placeholders: IndexPlaceholders | undefined,
-): Promise<Ran> {
+): Promise<RunResult> {
   const [command = '', input] = ((await placeholders?.fill(line)) ?? line).split(' <');
   const args = command.split(' ').map((arg) =>
     (arg === 'EMPTY' ? '' : arg)
@@ -112,10 +115,10 @@ async function runLine(
 }
 
 const combinations: readonly (readonly [string, Runner, string, string, boolean])[] = [
-  ['our etcdctl', ours, 'our etcd2', ourEtcd, true],
-  ['our etcdctl', ours, 'etcd', realEtcd, etcdFound],
-  ['etcdctl', real, 'our etcd2', ourEtcd, etcdctlFound],
-  ['etcdctl', real, 'etcd', realEtcd, etcdctlFound && etcdFound],
+  ['our etcdctl', runOurs, 'our etcd2', ourEtcd, true],
+  ['our etcdctl', runOurs, 'etcd', realEtcd, etcdFound],
+  ['etcdctl', runReal, 'our etcd2', ourEtcd, etcdctlFound],
+  ['etcdctl', runReal, 'etcd', realEtcd, etcdctlFound && etcdFound],
 ];
 
 describe.each(readdirSync(goldenDir))('%s', (file) => {
@@ -124,7 +127,7 @@ describe.each(readdirSync(goldenDir))('%s', (file) => {
   const newRecordings: Golden[] = [];
 
   const selected = combinations.filter(([, run, , program, isInstalled]) => {
-    const isRecorder = run === real && program === realEtcd;
+    const isRecorder = run === runReal && program === realEtcd;
     if (!isInstalled || isUpdating) return isInstalled && isRecorder;
     return offline ? program === realEtcd || !etcdFound : !isRecorder;
   });
@@ -145,8 +148,8 @@ describe.each(readdirSync(goldenDir))('%s', (file) => {
         const result = await runLine(run, line, server, placeholders);
 
         if (isUpdating) newRecordings.push({ ...golden, recorded: result });
-        else if (run === real) expect(result).toEqual(golden.recorded);
-        else expect(result).toEqual(golden.ours?.answer ?? golden.recorded);
+        else if (run === runReal) expect(result).toEqual(golden.recorded);
+        else expect(result).toEqual(golden.ours?.result ?? golden.recorded);
       },
     );
   });
@@ -165,8 +168,8 @@ describe('auth.txt with ETCDCTL_API unset', () => {
       const mismatches: string[] = [];
 
       for (const { line, recorded, ours: ourResult } of readGoldens(join(goldenDir, 'auth.txt'))) {
-        const result = await runLine(oursOnBoth, line, server, undefined);
-        if (!isDeepStrictEqual(result, ourResult?.answer ?? recorded)) mismatches.push(line);
+        const result = await runLine(runOursOnBothApis, line, server, undefined);
+        if (!isDeepStrictEqual(result, ourResult?.result ?? recorded)) mismatches.push(line);
       }
 
       // The role root always exists in v2, but the command succeeds because it adds the role to v3.
@@ -179,7 +182,7 @@ it('has more than 180 recordings, and every declared difference really differs',
   const goldens = readdirSync(goldenDir).flatMap((file) => readGoldens(join(goldenDir, file)));
 
   const redundantOverrides = goldens.filter(({ recorded, ours: ourResult }) => {
-    return ourResult !== undefined && JSON.stringify(ourResult.answer) === JSON.stringify(recorded);
+    return ourResult !== undefined && JSON.stringify(ourResult.result) === JSON.stringify(recorded);
   });
 
   expect(goldens.length).toBeGreaterThan(180);

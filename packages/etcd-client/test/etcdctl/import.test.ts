@@ -2,8 +2,8 @@
 import { truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { fakeMember, newFolder, sendJson, written } from '../support/fakes.js';
-import { ours } from '../support/etcdctl.js';
+import { fakeMember, createTempDir, sendJson, setResponse } from '../support/fakes.js';
+import { runOurs } from '../support/etcdctl.js';
 
 const goZeroTime = '0001-01-01T00:00:00Z';
 
@@ -21,7 +21,7 @@ function directory(children: object): object {
 }
 
 function writeSnapshot(content: unknown): string {
-  const path = join(newFolder(), 'old.snap');
+  const path = join(createTempDir(), 'old.snap');
   writeFileSync(path, typeof content === 'string' ? content : JSON.stringify(content));
   return path;
 }
@@ -29,15 +29,15 @@ function writeSnapshot(content: unknown): string {
 async function runImport(
   path: string,
   ...flags: string[]
-): Promise<{ ran: unknown; keys: readonly string[]; stderr: string }> {
+): Promise<{ result: unknown; keys: readonly string[]; stderr: string }> {
   const member = await fakeMember((response, { path: requestPath }) => {
-    sendJson(response, 200, requestPath === '/v2/members' ? { members: [] } : written);
+    sendJson(response, 200, requestPath === '/v2/members' ? { members: [] } : setResponse);
   });
-  const { stderr, ...result } = await ours(['import', '--snap', path, ...flags], {
+  const { stderr, ...result } = await runOurs(['import', '--snap', path, ...flags], {
     endpoints: member.url,
   });
-  const puts = member.seen.filter(({ method }) => method === 'PUT');
-  return { ran: result, stderr, keys: puts.map(({ path: key, body }) => `${key} ${body}`) };
+  const puts = member.requests.filter(({ method }) => method === 'PUT');
+  return { result, stderr, keys: puts.map(({ path: key, body }) => `${key} ${body}`) };
 }
 
 describe('import', () => {
@@ -52,7 +52,7 @@ describe('import', () => {
       }),
     });
 
-    const { ran: result, keys, stderr } = await runImport(path, '-c', '1');
+    const { result, keys, stderr } = await runImport(path, '-c', '1');
 
     expect(keys).toEqual(['/v2/keys/a/x value=1', '/v2/keys/b value=two%20%26%20more']);
     expect(result).toEqual({
@@ -80,7 +80,7 @@ describe('import', () => {
     const missing = await runImport(path, '--hidden', '/_none');
 
     expect(keys).toEqual(['/v2/keys/_etcd/registry/one value=1', '/v2/keys/a/_lock value=me']);
-    expect(missing.ran).toMatchObject({ code: 4 });
+    expect(missing.result).toMatchObject({ code: 4 });
     expect(missing.stderr).toContain('Error:  100: Key not found (/_none)\n');
   });
 
@@ -120,7 +120,7 @@ describe('import', () => {
       'cannot recover the snapshot file: one of its nodes is not a JSON object',
     ],
   ])('rejects %s and writes nothing', async (_what, content, message) => {
-    const { ran: result, keys, stderr } = await runImport(writeSnapshot(content));
+    const { result, keys, stderr } = await runImport(writeSnapshot(content));
 
     expect(result).toEqual({ code: 1, stdout: '' });
     expect(stderr).toContain(message);
@@ -131,7 +131,7 @@ describe('import', () => {
     const path = writeSnapshot('');
     truncateSync(path, 256 * 2 ** 20 + 1);
 
-    const { ran: result, stderr } = await runImport(path);
+    const { result, stderr } = await runImport(path);
 
     expect(result).toEqual({ code: 1, stdout: '' });
     expect(stderr).toBe(`cannot read snapshot file ${path}: larger than the limit of 256 MiB\n`);
@@ -140,8 +140,8 @@ describe('import', () => {
   it('reports a missing flag or file before it contacts a member', async () => {
     const unreachable = { endpoints: 'http://127.0.0.1:1' };
 
-    const withoutFlag = await ours(['import'], unreachable);
-    const missingFile = await ours(['import', '--snap', '/nowhere/x.snap'], unreachable);
+    const withoutFlag = await runOurs(['import'], unreachable);
+    const missingFile = await runOurs(['import', '--snap', '/nowhere/x.snap'], unreachable);
 
     expect(withoutFlag).toEqual({
       stdout: '',
@@ -159,12 +159,12 @@ describe('import', () => {
         sendJson(response, 403, { errorCode: 102, message: 'Not a file', cause: '/a', index: 9 });
     });
 
-    const result = await ours(['import', '--snap', path, '-c', '1'], { endpoints: member.url });
+    const result = await runOurs(['import', '--snap', path, '-c', '1'], { endpoints: member.url });
 
     expect([result.code, result.stderr.split('\n').at(-2)]).toEqual([
       1,
       'failed to copy key: 102: Not a file (/a)',
     ]);
-    expect(member.seen.filter(({ method }) => method === 'PUT')).toHaveLength(1);
+    expect(member.requests.filter(({ method }) => method === 'PUT')).toHaveLength(1);
   });
 });

@@ -4,10 +4,10 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { makeAuthority, opensslFound } from '@corral/kit/testing';
-import type { Authority, Pair } from '@corral/kit/testing';
-import { fakeMember, fakeTls, sendJson, written } from '../support/fakes.js';
-import { ours } from '../support/etcdctl.js';
+import { createTestAuthority, hasOpenssl } from '@corral/kit/testing';
+import type { TestAuthority, CertFiles } from '@corral/kit/testing';
+import { fakeMember, fakeTls, sendJson, setResponse } from '../support/fakes.js';
+import { runOurs } from '../support/etcdctl.js';
 
 type Records = Readonly<Record<string, readonly { name: string; port: number }[]>>;
 
@@ -27,13 +27,16 @@ describe('--discovery-srv', () => {
   ])(
     'uses the endpoints from the SRV records given flags %j and environment %j',
     async (args, environment) => {
-      const member = await fakeMember((response) => sendJson(response, 200, written));
+      const member = await fakeMember((response) => sendJson(response, 200, setResponse));
       const { hostname, port } = new URL(member.url);
       const resolveSrv = fakeResolver({
         '_etcd-client._tcp.herd.test': [{ name: hostname, port: Number(port) }],
       });
 
-      const result = await ours([...args, '--no-sync', 'get', '/a'], { environment, resolveSrv });
+      const result = await runOurs([...args, '--no-sync', 'get', '/a'], {
+        environment,
+        resolveSrv,
+      });
 
       expect(result).toMatchObject({ code: 0, stderr: '' });
     },
@@ -45,7 +48,7 @@ describe('--discovery-srv', () => {
       '_etcd-client._tcp.herd.test': [{ name: '127.0.0.1.', port: 2 }],
     });
 
-    const result = await ours(['-D', 'herd.test', '--debug', '--no-sync', 'get', '/a'], {
+    const result = await runOurs(['-D', 'herd.test', '--debug', '--no-sync', 'get', '/a'], {
       resolveSrv,
     });
 
@@ -53,7 +56,9 @@ describe('--discovery-srv', () => {
   });
 
   it('exits with 1 and names both lookups when there are no records', async () => {
-    const result = await ours(['-D', 'herd.test', 'get', '/a'], { resolveSrv: fakeResolver({}) });
+    const result = await runOurs(['-D', 'herd.test', 'get', '/a'], {
+      resolveSrv: fakeResolver({}),
+    });
 
     expect(result).toEqual({
       code: 1,
@@ -67,21 +72,21 @@ describe('--discovery-srv', () => {
 
 const dir = mkdtempSync(join(tmpdir(), 'corral-etcdctl-'));
 afterAll(() => rmSync(dir, { recursive: true, force: true }));
-const ca = opensslFound ? makeAuthority(dir) : undefined;
+const ca = hasOpenssl ? createTestAuthority(dir) : undefined;
 const [server, client] = [ca?.issue('server'), ca?.issue('client')];
 
 /** Starts an HTTPS member that accepts only client certificates signed by the CA. */
-function secureMember(authority: Authority, pair: Pair): Promise<string> {
+function secureMember(authority: TestAuthority, pair: CertFiles): Promise<string> {
   const options = {
     cert: readFileSync(pair.cert),
     key: readFileSync(pair.key),
     ca: readFileSync(authority.cert),
     requestCert: true,
   };
-  return fakeTls(options, (_request, response) => sendJson(response, 200, written));
+  return fakeTls(options, (_request, response) => sendJson(response, 200, setResponse));
 }
 
-describe.runIf(opensslFound)('--cert-file, --key-file and --ca-file', () => {
+describe.runIf(hasOpenssl)('--cert-file, --key-file and --ca-file', () => {
   it('work both as flags and as environment variables', async () => {
     const endpoints = await secureMember(ca!, server!);
     const flags = ['--cert-file', client!.cert, '--key-file', client!.key, '--ca-file', ca!.cert];
@@ -91,15 +96,15 @@ describe.runIf(opensslFound)('--cert-file, --key-file and --ca-file', () => {
       ETCDCTL_CA_FILE: ca!.cert,
     };
 
-    const byFlag = await ours([...flags, '--no-sync', 'get', '/a'], { endpoints });
-    const byVariable = await ours(['--no-sync', 'get', '/a'], {
+    const byFlag = await runOurs([...flags, '--no-sync', 'get', '/a'], { endpoints });
+    const byVariable = await runOurs(['--no-sync', 'get', '/a'], {
       endpoints,
       environment: variables,
     });
-    const withoutCert = await ours(['--ca-file', ca!.cert, '--no-sync', 'get', '/a'], {
+    const withoutCert = await runOurs(['--ca-file', ca!.cert, '--no-sync', 'get', '/a'], {
       endpoints,
     });
-    const withoutCa = await ours(['--no-sync', 'get', '/a'], { endpoints });
+    const withoutCa = await runOurs(['--no-sync', 'get', '/a'], { endpoints });
 
     expect([byFlag.code, byVariable.code, withoutCert.code, withoutCa.code]).toEqual([0, 0, 4, 4]);
     expect(withoutCa.stderr).toContain('self-signed certificate in certificate chain');
@@ -127,13 +132,13 @@ describe.runIf(opensslFound)('--cert-file, --key-file and --ca-file', () => {
   ])(
     'exit with 1 before any request given flags %j and environment %j',
     async (args, environment, message) => {
-      const member = await fakeMember((response) => sendJson(response, 200, written));
+      const member = await fakeMember((response) => sendJson(response, 200, setResponse));
 
-      const result = await ours([...args, 'get', '/a'], { endpoints: member.url, environment });
+      const result = await runOurs([...args, 'get', '/a'], { endpoints: member.url, environment });
 
       expect(result).toMatchObject({ code: 1, stdout: '' });
       expect(result.stderr).toContain(message);
-      expect(member.seen).toEqual([]);
+      expect(member.requests).toEqual([]);
     },
   );
 });

@@ -2,9 +2,9 @@
 import { once } from 'node:events';
 import { refusingUrl } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
-import { fakeMember, fakeTcp, sendJson, written } from '../support/fakes.js';
+import { fakeMember, fakeTcp, sendJson, setResponse } from '../support/fakes.js';
 import type { FakeMember } from '../support/fakes.js';
-import { ours, startEtcdctl } from '../support/etcdctl.js';
+import { runOurs, startEtcdctl } from '../support/etcdctl.js';
 
 type Member = {
   readonly id: string;
@@ -25,7 +25,7 @@ async function startFakeCluster(
     else if (path === '/v2/members') sendJson(response, 201, list.at(-1));
     else if (path.startsWith('/v2/members/')) response.writeHead(204).end();
     else if (path === '/health') sendJson(response, 200, health);
-    else sendJson(response, 200, written);
+    else sendJson(response, 200, setResponse);
   });
   return member;
 }
@@ -54,7 +54,7 @@ describe('endpoint selection', () => {
         .replace('BAD', badUrl);
     const variables = Object.entries(environment).map(([name, value]) => [name, substitute(value)]);
 
-    const result = await ours(args.map(substitute), {
+    const result = await runOurs(args.map(substitute), {
       environment: Object.fromEntries(variables) as Record<string, string>,
     });
 
@@ -65,18 +65,21 @@ describe('endpoint selection', () => {
     const advertised = await startFakeCluster(singleMember);
     const configured = await startFakeCluster(() => singleMember(advertised.url));
 
-    await ours(['get', '/a'], { endpoints: configured.url });
-    await ours(['--no-sync', 'get', '/b'], { endpoints: configured.url });
+    await runOurs(['get', '/a'], { endpoints: configured.url });
+    await runOurs(['--no-sync', 'get', '/b'], { endpoints: configured.url });
 
-    expect(advertised.seen.map((request) => request.path)).toEqual(['/v2/keys/a']);
-    expect(configured.seen.map((request) => request.path)).toEqual(['/v2/members', '/v2/keys/b']);
+    expect(advertised.requests.map((request) => request.path)).toEqual(['/v2/keys/a']);
+    expect(configured.requests.map((request) => request.path)).toEqual([
+      '/v2/members',
+      '/v2/keys/b',
+    ]);
   });
 
   it('falls back to the configured endpoints when the advertised ones are unreachable', async () => {
     const unreachableUrl = await refusingUrl();
     const configured = await startFakeCluster(() => singleMember(unreachableUrl));
 
-    const result = await ours(['get', '/a'], { endpoints: configured.url });
+    const result = await runOurs(['get', '/a'], { endpoints: configured.url });
 
     expect(result).toEqual({ stdout: '1\n', stderr: '', code: 0 });
   });
@@ -86,8 +89,8 @@ describe('endpoint selection', () => {
     const { port } = new URL(member.url);
     const environment = { CORRAL_DIAL: '0.0', ETCDCTL_ENDPOINTS: `http://127.0.0.1:${port}` };
 
-    const direct = await ours(['get', '/a'], { endpoints: `http://127.0.0.1:${port}` });
-    const relayed = await ours(['get', '/a'], {
+    const direct = await runOurs(['get', '/a'], { endpoints: `http://127.0.0.1:${port}` });
+    const relayed = await runOurs(['get', '/a'], {
       environment: { ...environment, CORRAL_DIAL: '0.9' },
     });
 
@@ -101,7 +104,7 @@ describe('endpoint selection', () => {
   it('fails after --total-timeout when the endpoint is frozen', async () => {
     const frozen = await fakeTcp(() => undefined);
     const run = (...args: string[]): Promise<unknown> =>
-      ours(['--total-timeout', '300ms', ...args], { endpoints: frozen.url });
+      runOurs(['--total-timeout', '300ms', ...args], { endpoints: frozen.url });
 
     const text = 'Error:  context deadline exceeded\n';
     expect(await run('get', '/a')).toEqual({ stdout: '', stderr: text, code: 2 });
@@ -114,16 +117,16 @@ describe('endpoint selection', () => {
     const args = ['--no-sync', '--timeout', '200ms', '--total-timeout', '60s'];
     const endpoints = `${frozen.url},${member.url}`;
 
-    const read = await ours([...args, 'get', '/a'], { endpoints });
-    const write = await ours([...args, 'set', '/a', '1'], { endpoints });
-    const timedOut = await ours([...args, 'get', '/a'], { endpoints: frozen.url });
+    const read = await runOurs([...args, 'get', '/a'], { endpoints });
+    const write = await runOurs([...args, 'set', '/a', '1'], { endpoints });
+    const timedOut = await runOurs([...args, 'get', '/a'], { endpoints: frozen.url });
 
     expect(read).toEqual({ stdout: '1\n', stderr: '', code: 0 });
     expect([write.code, write.stderr]).toEqual([4, expect.stringContaining('may or may not')]);
     expect(timedOut.stderr).toContain(
       `error #0: client: endpoint ${frozen.url} exceeded header timeout\n`,
     );
-    expect(member.seen.map(({ method }) => method)).toEqual(['GET']);
+    expect(member.requests.map(({ method }) => method)).toEqual(['GET']);
   });
 });
 
@@ -131,7 +134,7 @@ it('prints every request as an equivalent curl command with --debug', async () =
   const member = await startFakeCluster(singleMember);
   const deadUrl = await refusingUrl();
   const run = async (...args: string[]): Promise<string[]> => {
-    const { stderr } = await ours(['--debug', ...args], { endpoints: member.url });
+    const { stderr } = await runOurs(['--debug', ...args], { endpoints: member.url });
     return stderr.replaceAll(member.url, 'URL').replaceAll(deadUrl, 'GONE').trim().split('\n');
   };
   const syncLines = [
@@ -166,11 +169,11 @@ describe('writes', () => {
       else response.socket?.destroy();
     });
 
-    const result = await ours(['set', '/a', '1'], { endpoints: member.url });
+    const result = await runOurs(['set', '/a', '1'], { endpoints: member.url });
 
     expect([result.code, result.stdout]).toEqual([4, '']);
     expect(result.stderr).toContain('It may or may not have been applied');
-    expect(member.seen.filter((request) => request.method === 'PUT')).toHaveLength(1);
+    expect(member.requests.filter((request) => request.method === 'PUT')).toHaveLength(1);
   });
 });
 
@@ -201,7 +204,7 @@ describe('Raft errors', () => {
         });
     });
 
-    const result = await ours([command, '/a', '1'], { endpoints: member.url });
+    const result = await runOurs([command, '/a', '1'], { endpoints: member.url });
 
     expect([result.code, result.stdout]).toEqual([4, '']);
     expect(result.stderr).toContain(text);
@@ -221,7 +224,7 @@ describe('cluster-health', () => {
     const deadUrl = await refusingUrl();
     const member = await startFakeCluster(threeMembers(deadUrl, []), { health: true });
 
-    const result = await ours(['cluster-health'], { endpoints: member.url });
+    const result = await runOurs(['cluster-health'], { endpoints: member.url });
 
     const { host } = new URL(deadUrl);
     expect(result).toEqual({
@@ -239,7 +242,7 @@ describe('cluster-health', () => {
   it('reports the cluster as unavailable when no member is healthy', async () => {
     const member = await startFakeCluster(singleMember, { health: 'false' });
 
-    const result = await ours(['cluster-health'], { endpoints: member.url });
+    const result = await runOurs(['cluster-health'], { endpoints: member.url });
 
     expect(result).toEqual({
       code: 5,
@@ -251,11 +254,11 @@ describe('cluster-health', () => {
   it('stops on abort with --forever', async () => {
     const member = await startFakeCluster(singleMember);
     const controller = new AbortController();
-    const running = ours(['cluster-health', '--forever'], {
+    const running = runOurs(['cluster-health', '--forever'], {
       endpoints: member.url,
       signal: controller.signal,
     });
-    while (member.seen.length < 2) await new Promise((resolve) => setImmediate(resolve));
+    while (member.requests.length < 2) await new Promise((resolve) => setImmediate(resolve));
 
     controller.abort();
 
@@ -272,7 +275,7 @@ describe('member commands', () => {
   it('marks the leader and unstarted members in the list', async () => {
     const member = await startFakeCluster(twoMembers);
 
-    const result = await ours(['member', 'list'], { endpoints: member.url });
+    const result = await runOurs(['member', 'list'], { endpoints: member.url });
 
     expect(result.stdout).toBe(
       `a1: name=n1 peerURLs=http://p1 clientURLs=${member.url} isLeader=true\n` +
@@ -286,7 +289,7 @@ describe('member commands', () => {
       else sendJson(response, 200, { members: [] });
     });
 
-    const result = await ours(['member', 'list'], { endpoints: member.url });
+    const result = await runOurs(['member', 'list'], { endpoints: member.url });
 
     expect(result).toEqual({
       stdout: '',
@@ -298,7 +301,7 @@ describe('member commands', () => {
   it('prints the environment variables for starting an added member', async () => {
     const member = await startFakeCluster(twoMembers);
 
-    const result = await ours(['member', 'add', 'n2', 'http://p2'], { endpoints: member.url });
+    const result = await runOurs(['member', 'add', 'n2', 'http://p2'], { endpoints: member.url });
 
     expect(result.stdout).toBe(
       'Added member named n2 with ID b2 to cluster\n\nETCD_NAME="n2"\n' +
@@ -310,7 +313,7 @@ describe('member commands', () => {
   it('removes and updates a member by ID, and gives a hint for a name', async () => {
     const member = await startFakeCluster(singleMember);
     const run = (...args: string[]): Promise<unknown> =>
-      ours(['member', ...args], { endpoints: member.url });
+      runOurs(['member', ...args], { endpoints: member.url });
 
     expect(await run('remove', 'a1')).toMatchObject({ stdout: 'Removed member a1 from cluster\n' });
     expect(await run('update', 'a1', 'http://x,http://y')).toMatchObject({
@@ -324,7 +327,7 @@ describe('member commands', () => {
         "#remove-a-member\n\nCouldn't find a member in the cluster with an ID of n1.\n",
       code: 1,
     });
-    expect(member.seen.filter((request) => request.method !== 'GET')).toEqual([
+    expect(member.requests.filter((request) => request.method !== 'GET')).toEqual([
       { method: 'DELETE', path: '/v2/members/a1', body: '' },
       { method: 'PUT', path: '/v2/members/a1', body: '{"peerURLs":["http://x","http://y"]}' },
     ]);
@@ -336,7 +339,7 @@ describe('member commands', () => {
       else sendJson(response, 409, { message: 'peerURL exists' });
     });
 
-    const result = await ours(['member', 'add', 'n', 'http://p'], { endpoints: member.url });
+    const result = await runOurs(['member', 'add', 'n', 'http://p'], { endpoints: member.url });
 
     expect(result).toEqual({ stdout: '', stderr: 'peerURL exists\n', code: 1 });
   });
@@ -351,7 +354,7 @@ describe('the etcdctl process', () => {
     const [code] = (await once(child, 'exit')) as [number];
 
     expect(code).toBe(0);
-    expect(member.seen.at(-1)?.body).toBe('value=two%0Alines%0A');
+    expect(member.requests.at(-1)?.body).toBe('value=two%0Alines%0A');
   });
 
   it('closes the long poll of a watch and exits with 0 on SIGINT', async () => {
@@ -359,11 +362,11 @@ describe('the etcdctl process', () => {
     const pollEnded = new Promise<void>((resolve) => (onPollClosed = resolve));
     const member = await fakeMember((response, { path }) => {
       if (path.startsWith('/v2/members')) sendJson(response, 200, { members: [] });
-      else if (path.includes('waitIndex=9')) sendJson(response, 200, written, 8);
+      else if (path.includes('waitIndex=9')) sendJson(response, 200, setResponse, 8);
       else if (path.includes('wait=true')) {
         response.flushHeaders();
         response.on('close', () => onPollClosed());
-      } else sendJson(response, 200, written, 8);
+      } else sendJson(response, 200, setResponse, 8);
     });
     const child = startEtcdctl(['watch', '--forever', '/a'], { ETCDCTL_ENDPOINTS: member.url });
     const [firstOutput] = (await once(child.stdout, 'data')) as [Buffer];
@@ -377,13 +380,13 @@ describe('the etcdctl process', () => {
 });
 
 it('prints version 2.3.8, and prints help when no command is given', async () => {
-  expect((await ours(['--version'])).stdout).toBe('etcdctl version 2.3.8\n');
-  expect((await ours([])).stdout).toContain('cluster-health');
-  expect(await ours(['help'])).toEqual(await ours(['-h']));
+  expect((await runOurs(['--version'])).stdout).toBe('etcdctl version 2.3.8\n');
+  expect((await runOurs([])).stdout).toContain('cluster-health');
+  expect(await runOurs(['help'])).toEqual(await runOurs(['-h']));
 });
 
 it('exits with 3 on an unknown command, without printing an internal error code', async () => {
-  const result = await ours(['exec'], { endpoints: 'http://127.0.0.1:1' });
+  const result = await runOurs(['exec'], { endpoints: 'http://127.0.0.1:1' });
 
   expect(result).toEqual({ stdout: '', stderr: "No help topic for 'exec'\n", code: 3 });
 });

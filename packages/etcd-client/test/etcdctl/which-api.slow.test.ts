@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { apiOf } from '../../src/etcdctl/which-api.js';
+import { selectApi } from '../../src/etcdctl/which-api.js';
 import { ourEtcd, ourNewerEtcd, startServer } from '../support/servers.js';
 import type { RunningServer } from '../support/servers.js';
 
@@ -27,7 +27,11 @@ describe('API selection', () => {
   ])('runs "%s" as v%s even if ETCDCTL_API names the other API', (line, api) => {
     const args = line.split(' ').filter((arg) => arg !== '');
 
-    expect([undefined, '2', '3'].map((variable) => apiOf(args, variable))).toEqual([api, api, api]);
+    expect([undefined, '2', '3'].map((variable) => selectApi(args, variable))).toEqual([
+      api,
+      api,
+      api,
+    ]);
   });
 
   it.each([
@@ -51,7 +55,11 @@ describe('API selection', () => {
   ])('lets ETCDCTL_API decide for "%s", and defaults to v%s', (line, api) => {
     const args = line.split(' ');
 
-    expect([undefined, '2', '3'].map((variable) => apiOf(args, variable))).toEqual([api, '2', '3']);
+    expect([undefined, '2', '3'].map((variable) => selectApi(args, variable))).toEqual([
+      api,
+      '2',
+      '3',
+    ]);
   });
 
   it.each([
@@ -65,7 +73,7 @@ describe('API selection', () => {
     ['--user root:pw member add n4 http://h:1', '2'],
     ['--user root:pw member remove a1', '3'],
   ])('runs "%s" as v%s, using the credential flags only as a tiebreaker', (line, api) => {
-    expect(apiOf(line.split(' '))).toBe(api);
+    expect(selectApi(line.split(' '))).toBe(api);
   });
 });
 

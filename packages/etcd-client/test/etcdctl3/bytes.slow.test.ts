@@ -6,12 +6,12 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { ours3, patient } from '../support/etcdctl.js';
-import { installed, ourEtcd, realEtcdctl, startServer } from '../support/servers.js';
+import { runOursV3, longTimeouts } from '../support/etcdctl.js';
+import { areInstalled, ourEtcd, realEtcdctl, startServer } from '../support/servers.js';
 import type { RunningServer } from '../support/servers.js';
 
 const ourEtcdctl = join(import.meta.dirname, '../../bin/etcdctl.js');
-const programs = [ourEtcdctl, ...(installed(realEtcdctl) ? [realEtcdctl] : [])];
+const programs = [ourEtcdctl, ...(areInstalled(realEtcdctl) ? [realEtcdctl] : [])];
 
 describe.each(programs)('%s', (program) => {
   let server: RunningServer;
@@ -33,7 +33,7 @@ describe.each(programs)('%s', (program) => {
       env: {
         PATH: `${join(process.execPath, '..')}:/usr/bin:/bin`,
         ETCDCTL_API: '3',
-        ...patient,
+        ...longTimeouts,
         ETCDCTL_ENDPOINTS: server.clientUrl,
       },
     });
@@ -117,9 +117,9 @@ it('rejects a user name or password that is not valid UTF-8 instead of altering 
   const server = await startServer(ourEtcd);
   try {
     for (const userSpec of ['u\udcff:p', 'u:p\udcff']) {
-      const { code, stderr } = await ours3(['user', 'add', userSpec], {
+      const { code, stderr } = await runOursV3(['user', 'add', userSpec], {
         endpoints: server.clientUrl,
-        environment: patient,
+        environment: longTimeouts,
       });
 
       expect([code, stderr]).toEqual([1, 'Error: names and passwords must be valid UTF-8\n']);

@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { issueCertificates, systemClock } from '@corral/kit';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { ours3 as ours, patient } from '../support/etcdctl.js';
-import type { Ran } from '../support/etcdctl.js';
-import { installed, ourEtcd, realEtcd, startServer } from '../support/servers.js';
+import { runOursV3 as ours, longTimeouts } from '../support/etcdctl.js';
+import type { RunResult } from '../support/etcdctl.js';
+import { areInstalled, ourEtcd, realEtcd, startServer } from '../support/servers.js';
 import type { RunningServer } from '../support/servers.js';
 
 const dir = mkdtempSync(join(tmpdir(), 'etcdctl-certificates-'));
@@ -33,16 +33,16 @@ const tlsFlags = [
   `--key=${writePem('ann-key', annPair.key)}`,
 ];
 
-describe.each(installed(realEtcd) ? [ourEtcd, realEtcd] : [ourEtcd])(
+describe.each(areInstalled(realEtcd) ? [ourEtcd, realEtcd] : [ourEtcd])(
   'client certificates against %s',
   (program) => {
     let member: RunningServer;
-    const asAnn = (...args: readonly string[]): Promise<Ran> =>
-      ours([...tlsFlags, ...args], { endpoints: member.secureUrl, environment: patient });
+    const asAnn = (...args: readonly string[]): Promise<RunResult> =>
+      ours([...tlsFlags, ...args], { endpoints: member.secureUrl, environment: longTimeouts });
     beforeAll(async () => {
       member = await startServer(program, files);
       for (const line of ['user add root:root', 'user add ann:1', 'auth enable']) {
-        await ours(line.split(' '), { endpoints: member.clientUrl, environment: patient });
+        await ours(line.split(' '), { endpoints: member.clientUrl, environment: longTimeouts });
       }
     });
     afterAll(() => member.stop());

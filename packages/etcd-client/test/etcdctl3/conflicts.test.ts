@@ -1,7 +1,7 @@
 // Tests a flag that is given together with its environment variable.
-import { withMarks } from '@corral/kit';
+import { withMarkerVariables } from '@corral/kit';
 import { expect, it } from 'vitest';
-import { ours3 as ours } from '../support/etcdctl.js';
+import { runOursV3 as ours } from '../support/etcdctl.js';
 
 const unreachableUrl = 'http://127.0.0.1:1';
 const getArgs = ['--endpoints', unreachableUrl, '--command-timeout=10ms', 'get', 'a'];
@@ -17,7 +17,7 @@ it('rejects a flag whose variable is also set, even to an empty value', async ()
 });
 
 it('accepts the flag if Corral set the variable, unless the user has changed it', async () => {
-  const environment = withMarks({ ETCDCTL_ENDPOINTS: 'http://127.0.0.1:2' });
+  const environment = withMarkerVariables({ ETCDCTL_ENDPOINTS: 'http://127.0.0.1:2' });
 
   expect((await ours(getArgs, { environment })).stderr).not.toContain(conflict);
   const changed = { ...environment, ETCDCTL_ENDPOINTS: unreachableUrl };

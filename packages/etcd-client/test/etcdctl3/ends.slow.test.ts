@@ -2,8 +2,8 @@
 // ran.
 import { once } from 'node:events';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { until } from '../support/clients.js';
-import { patient, startEtcdctl } from '../support/etcdctl.js';
+import { waitUntil } from '../support/clients.js';
+import { longTimeouts, startEtcdctl } from '../support/etcdctl.js';
 import { ourEtcd, startServer } from '../support/servers.js';
 import type { RunningServer } from '../support/servers.js';
 
@@ -12,18 +12,18 @@ beforeAll(async () => void (server = await startServer(ourEtcd)));
 afterAll(() => server.stop());
 
 function startCommand(...args: readonly string[]) {
-  const variables = { ...patient, ETCDCTL_API: '3', ETCDCTL_ENDPOINTS: server.clientUrl };
+  const variables = { ...longTimeouts, ETCDCTL_API: '3', ETCDCTL_ENDPOINTS: server.clientUrl };
   const child = startEtcdctl(args, { PATH: process.env['PATH'] ?? '', ...variables });
   let output = '';
   child.stdout.on('data', (data: Buffer) => (output += data.toString()));
-  return { child, shown: () => output, ended: once(child, 'exit') };
+  return { child, output: () => output, exited: once(child, 'exit') };
 }
 
 it.each(['SIGINT', 'SIGTERM'] as const)('terminates a watch by re-raising %s', async (signal) => {
-  const { child, shown: output, ended: exited } = startCommand('watch', 'w', '--rev', '1');
+  const { child, output, exited } = startCommand('watch', 'w', '--rev', '1');
   const put = startCommand('put', 'w', '1');
-  await put.ended;
-  await until('the change', () => output().includes('PUT\nw\n1\n'));
+  await put.exited;
+  await waitUntil('the change', () => output().includes('PUT\nw\n1\n'));
   child.kill(signal);
 
   expect(await exited).toEqual([null, signal]);
@@ -34,5 +34,5 @@ it.each([
   [['sh', '-c', 'kill -9 $$'], 255],
   [['no-such-program'], 1],
 ])('derives the exit code of lock from its program %j', async (program, code) => {
-  expect(await startCommand('lock', 'L', '--', ...program).ended).toEqual([code, null]);
+  expect(await startCommand('lock', 'L', '--', ...program).exited).toEqual([code, null]);
 });

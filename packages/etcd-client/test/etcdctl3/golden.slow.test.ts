@@ -7,11 +7,11 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { Ran } from '../support/etcdctl.js';
-import { ours3 as ours, real3 as real } from '../support/etcdctl.js';
+import type { RunResult } from '../support/etcdctl.js';
+import { runOursV3 as ours, runRealV3 as real } from '../support/etcdctl.js';
 import { readGoldens, writeGoldens } from '../support/golden-file.js';
 import type { Golden } from '../support/golden-file.js';
-import { installed, ourEtcd, realEtcd, realEtcdctl, startServer } from '../support/servers.js';
+import { areInstalled, ourEtcd, realEtcd, realEtcdctl, startServer } from '../support/servers.js';
 import type { RunningServer } from '../support/servers.js';
 
 const goldenDir = join(import.meta.dirname, 'golden');
@@ -24,7 +24,10 @@ const skippedOnEtcd34 = new Set(['endpoint hashkv -w json', 'endpoint hashkv --r
 const needsEtcd36Reason = 'etcdctl 3.6 tells more';
 
 /** Masks the output that varies between servers and between runs. */
-function maskVolatile({ stdout, stderr, code }: Ran, server: RunningServer | undefined): Ran {
+function maskVolatile(
+  { stdout, stderr, code }: RunResult,
+  server: RunningServer | undefined,
+): RunResult {
   const mask = (text: string): string =>
     text
       // etcd 3.4 does not report these fields.
@@ -62,7 +65,7 @@ function maskVolatile({ stdout, stderr, code }: Ran, server: RunningServer | und
 class Session {
   #lease = '0';
 
-  async run(run: typeof ours, line: string, server: RunningServer | undefined): Promise<Ran> {
+  async run(run: typeof ours, line: string, server: RunningServer | undefined): Promise<RunResult> {
     const [command = '', input] = line.split(' <');
     const args = (command.match(/"[^"]*"|\S+/g) ?? []).map((arg) =>
       (arg === 'EMPTY' ? '' : arg)
@@ -80,7 +83,7 @@ class Session {
   }
 }
 
-const etcdFound = installed(realEtcd);
+const etcdFound = areInstalled(realEtcd);
 
 describe.each(readdirSync(goldenDir))('%s', (file) => {
   const goldens = readGoldens(join(goldenDir, file));
@@ -106,7 +109,7 @@ describe.each(readdirSync(goldenDir))('%s', (file) => {
         const result = await session.run(isUpdating ? real : ours, line, server);
 
         if (isUpdating) newRecordings.push({ ...golden, recorded: result });
-        else expect(result).toEqual(golden.ours?.answer ?? golden.recorded);
+        else expect(result).toEqual(golden.ours?.result ?? golden.recorded);
       },
     );
   });
@@ -116,4 +119,4 @@ describe.each(readdirSync(goldenDir))('%s', (file) => {
   });
 });
 
-if (isUpdating) installed(realEtcdctl);
+if (isUpdating) areInstalled(realEtcdctl);

@@ -4,12 +4,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { rpcs } from '@corral/etcd3';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { judge } from '../../src/etcdctl3/check-perf.js';
+import { evaluatePerf } from '../../src/etcdctl3/check-perf.js';
 import type { Io } from '../../src/command-line/io.js';
 import { runEtcdctl3 } from '../../src/etcdctl3/run.js';
-import type { Ran } from '../support/etcdctl.js';
-import { ours3 as ours } from '../support/etcdctl.js';
-import { until } from '../support/clients.js';
+import type { RunResult } from '../support/etcdctl.js';
+import { runOursV3 as ours } from '../support/etcdctl.js';
+import { waitUntil } from '../support/clients.js';
 import { fakeMember, sendJson } from '../support/fakes.js';
 import { ourEtcd, startServer } from '../support/servers.js';
 import type { RunningServer } from '../support/servers.js';
@@ -22,13 +22,13 @@ afterAll(async () => {
   rmSync(dir, { recursive: true, force: true });
 });
 
-const etcdctl = (...args: readonly string[]): Promise<Ran> =>
+const etcdctl = (...args: readonly string[]): Promise<RunResult> =>
   ours(args, { endpoints: server.clientUrl });
 
 type RunningCommand = {
-  readonly shown: () => string;
+  readonly output: () => string;
   readonly stop: () => void;
-  readonly ended: Promise<number>;
+  readonly exitCode: Promise<number>;
 };
 
 /** Starts a long-running command. It receives `lines` on standard input, which then stays open. */
@@ -53,7 +53,7 @@ function startCommand(
     runProgram: runProgram ?? (() => Promise.resolve(0)),
   };
   const exitCode = runEtcdctl3(args, io);
-  return { shown: () => output, stop: () => interrupted.abort(), ended: exitCode };
+  return { output: () => output, stop: () => interrupted.abort(), exitCode };
 }
 
 it('filters get results by create and mod revision', async () => {
@@ -79,11 +79,11 @@ describe('watch', () => {
     const [, revision = ''] = /"mod_revision":(\d+)/.exec(json.stdout) ?? [];
     await etcdctl('del', 'w/a');
     const watch = startCommand(['watch', '--prefix', 'w/', '--rev', revision, '--prev-kv']);
-    await until('two changes', () => watch.shown().includes('DELETE\nw/a\n1\nw/a\n\n'));
+    await waitUntil('two changes', () => watch.output().includes('DELETE\nw/a\n1\nw/a\n\n'));
     watch.stop();
 
-    expect(watch.shown()).toMatch(/^PUT\nw\/a\n1\n/);
-    expect(await watch.ended).toBe(130);
+    expect(watch.output()).toMatch(/^PUT\nw\/a\n1\n/);
+    expect(await watch.exitCode).toBe(130);
   });
 
   it('runs a program for each change, and exits when the program fails', async () => {
@@ -98,12 +98,12 @@ describe('watch', () => {
     await etcdctl('put', 'x', 'a"b');
     await etcdctl('put', 'x', 'ü');
 
-    expect(await watch.ended).toBe(1);
+    expect(await watch.exitCode).toBe(1);
     expect(invocations).toEqual([
       [['program', '--flag'], '"x"', '"a\\"b"'],
       [['program', '--flag'], '"x"', '"ü"'],
     ]);
-    expect(watch.shown()).toContain('command ["program" "--flag"] error (exit status 1)\n');
+    expect(watch.output()).toContain('command ["program" "--flag"] error (exit status 1)\n');
   });
 
   it('reads several watch commands in interactive mode', async () => {
@@ -111,12 +111,12 @@ describe('watch', () => {
     const lines = ['watch i/a --rev 1', 'what', 'watch --prefix i/b --rev 1', 'watch'];
     const watch = startCommand(['watch', '-i'], { lines });
     await etcdctl('put', 'i/b1', '2');
-    await until('both watches', () => watch.shown().includes('PUT\ni/b1\n2\n'));
-    await until('the first watch', () => watch.shown().includes('PUT\ni/a\n1\n'));
+    await waitUntil('both watches', () => watch.output().includes('PUT\ni/b1\n2\n'));
+    await waitUntil('the first watch', () => watch.output().includes('PUT\ni/a\n1\n'));
     watch.stop();
 
-    expect(watch.shown()).toContain('Invalid command what (only support watch)\n');
-    expect(watch.shown()).toContain(
+    expect(watch.output()).toContain('Invalid command what (only support watch)\n');
+    expect(watch.output()).toContain(
       'Invalid command watch (command type or key is not provided)\n',
     );
   });
@@ -177,7 +177,7 @@ it('sends downgrade requests and reports why a downgrade is rejected', async () 
 describe('lock', () => {
   it('has one holder at a time, and is released when the program exits', async () => {
     const first = startCommand(['lock', 'L']);
-    await until('the lock', () => first.shown().startsWith('L/'));
+    await waitUntil('the lock', () => first.output().startsWith('L/'));
     const invocations: (string | undefined)[] = [];
     const second = startCommand(['lock', 'L', '--', 'sh', '-c', 'x'], {
       runProgram: (args, { variables }) => {
@@ -187,14 +187,14 @@ describe('lock', () => {
     });
     const countKeys = async (): Promise<number> =>
       (await etcdctl('get', '--prefix', 'L/', '--keys-only')).stdout.match(/L\//g)?.length ?? 0;
-    await until('the queue', async () => (await countKeys()) === 2);
+    await waitUntil('the queue', async () => (await countKeys()) === 2);
     const invocationsWhileHeld = [...invocations];
     first.stop();
 
-    expect([await first.ended, await second.ended]).toEqual([0, 3]);
+    expect([await first.exitCode, await second.exitCode]).toEqual([0, 3]);
     expect(invocationsWhileHeld).toEqual([]);
     expect(invocations).toEqual(['sh', '-c', 'x', expect.stringMatching(/^L\/[0-9a-f]+$/)]);
-    expect(second.shown()).toBe('Error: exit status 3\n');
+    expect(second.output()).toBe('Error: exit status 3\n');
     expect(await countKeys()).toBe(0);
   });
 
@@ -203,17 +203,17 @@ describe('lock', () => {
     ['elect', 'M', 'two'],
   ])('reports "context canceled" when %s is interrupted while waiting', async (...args) => {
     const first = startCommand(args);
-    await until('the first holder', () => first.shown().startsWith('M/'));
+    await waitUntil('the first holder', () => first.output().startsWith('M/'));
     const second = startCommand(args);
-    await until('the queue', async () => {
+    await waitUntil('the queue', async () => {
       return (await etcdctl('get', '--prefix', 'M/', '-w', 'json')).stdout.includes('"count":2');
     });
     second.stop();
-    const code = await second.ended;
+    const code = await second.exitCode;
     first.stop();
 
-    expect([code, await first.ended]).toEqual([1, 0]);
-    expect(second.shown()).toBe('Error: context canceled\n');
+    expect([code, await first.exitCode]).toEqual([1, 0]);
+    expect(second.output()).toBe('Error: context canceled\n');
   });
 });
 
@@ -222,8 +222,8 @@ describe('elect', () => {
     const listener = startCommand(['elect', '-l', 'E']);
     const first = startCommand(['elect', 'E', 'one']);
     const waitForLeader = (name: string, candidate: RunningCommand): Promise<void> =>
-      until(`leader ${name}`, () => {
-        return [candidate, listener].every((running) => running.shown().includes(`\n${name}\n`));
+      waitUntil(`leader ${name}`, () => {
+        return [candidate, listener].every((running) => running.output().includes(`\n${name}\n`));
       });
     await waitForLeader('one', first);
     const second = startCommand(['elect', 'E', 'two']);
@@ -232,8 +232,10 @@ describe('elect', () => {
     second.stop();
     listener.stop();
 
-    expect(await Promise.all([first.ended, second.ended, listener.ended])).toEqual([0, 0, 0]);
-    expect(second.shown()).toMatch(/^E\/[0-9a-f]+\ntwo\n$/);
+    expect(await Promise.all([first.exitCode, second.exitCode, listener.exitCode])).toEqual([
+      0, 0, 0,
+    ]);
+    expect(second.output()).toMatch(/^E\/[0-9a-f]+\ntwo\n$/);
   });
 });
 
@@ -285,7 +287,7 @@ it('copies existing keys and later changes with make-mirror', async () => {
   const readDestination = async (): Promise<string> =>
     (await etcdctl('get', '--prefix', 'to/')).stdout.replaceAll('\n', ' ');
   const waitForCopy = (expected: string): Promise<void> =>
-    until(expected, async () => (await readDestination()) === expected);
+    waitUntil(expected, async () => (await readDestination()) === expected);
   await waitForCopy('to/a 1 ');
   // Deleting these keys at once yields more changes than fit into one transaction.
   for (const half of ['x', 'y']) {
@@ -297,7 +299,7 @@ it('copies existing keys and later changes with make-mirror', async () => {
   await waitForCopy('to/b 2 ');
   mirror.stop();
 
-  expect(await mirror.ended).toBe(130);
+  expect(await mirror.exitCode).toBe(130);
 });
 
 it('prints the encoded message with -w protobuf', async () => {
@@ -330,12 +332,12 @@ it('reports that a cluster does not serve the v3 API', async () => {
 it('evaluates throughput, the slowest write and the standard deviation in check perf', () => {
   const uniformLatencies = Array.from({ length: 60 * 150 }, () => 0.01);
 
-  expect(judge(uniformLatencies, 150)).toEqual([
+  expect(evaluatePerf(uniformLatencies, 150)).toEqual([
     { ok: true, text: 'Throughput is 150 writes/s' },
     { ok: true, text: 'Slowest request took 0.010000s' },
     { ok: true, text: 'Stddev is 0.000000s' },
   ]);
-  expect(judge([0.01, 0.9], 150)).toEqual([
+  expect(evaluatePerf([0.01, 0.9], 150)).toEqual([
     { ok: false, text: 'Throughput too low: 0 writes/s' },
     { ok: false, text: 'Slowest request took too long: 0.900000s' },
     { ok: false, text: 'Stddev too high: 0.445000s' },

@@ -1,18 +1,18 @@
 // Tests input typed at a terminal: passwords, values, transactions and watches.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { ours as ours2, ours3, patient } from '../support/etcdctl.js';
+import { runOurs as ours2, runOursV3, longTimeouts } from '../support/etcdctl.js';
 import { ourEtcd, startServer } from '../support/servers.js';
 import type { RunningServer } from '../support/servers.js';
-import { atTerminal, hasTerminals } from '../support/terminal.js';
-import type { AtTerminal } from '../support/terminal.js';
+import { runInTerminal, hasTerminals } from '../support/terminal.js';
+import type { TerminalResult } from '../support/terminal.js';
 
 const [ctrlC, ctrlD, ctrlU, backspace] = ['\x03', '\x04', '\x15', '\x7f'];
 
 describe.runIf(hasTerminals())('etcdctl in a terminal', () => {
   let server: RunningServer;
-  const runAnonymously = (...args: string[]): ReturnType<typeof ours3> =>
-    ours3(args, { endpoints: server.clientUrl, environment: patient });
-  const etcdctl = (...args: string[]): ReturnType<typeof ours3> =>
+  const runAnonymously = (...args: string[]): ReturnType<typeof runOursV3> =>
+    runOursV3(args, { endpoints: server.clientUrl, environment: longTimeouts });
+  const etcdctl = (...args: string[]): ReturnType<typeof runOursV3> =>
     runAnonymously('--user=root:r', ...args);
   beforeAll(async () => {
     server = await startServer(ourEtcd);
@@ -25,9 +25,9 @@ describe.runIf(hasTerminals())('etcdctl in a terminal', () => {
     line: string,
     dialog: readonly (readonly [string, string])[],
     api = '3',
-  ): Promise<AtTerminal> => {
-    const variables = { ...patient, ETCDCTL_API: api, ETCDCTL_ENDPOINTS: server.clientUrl };
-    return atTerminal(line.split(' '), dialog, variables);
+  ): Promise<TerminalResult> => {
+    const variables = { ...longTimeouts, ETCDCTL_API: api, ETCDCTL_ENDPOINTS: server.clientUrl };
+    return runInTerminal(line.split(' '), dialog, variables);
   };
   const asRoot = '--user=root:r';
   const firstPrompt = 'Password of u: ';
@@ -79,7 +79,7 @@ describe.runIf(hasTerminals())('etcdctl in a terminal', () => {
     const asUser = await runAnonymously('--user=u', `--password=${password}`, 'get', 'a');
     await etcdctl('user', 'delete', 'u');
 
-    expect(added).toEqual({ shown: `${expectedOutput}User u created\n`, code: 0 });
+    expect(added).toEqual({ output: `${expectedOutput}User u created\n`, code: 0 });
     expect(asUser.stderr).toContain('permission denied');
   });
 
@@ -90,7 +90,7 @@ describe.runIf(hasTerminals())('etcdctl in a terminal', () => {
   ])('creates no user after %s', async (_, keys, code, expectedError) => {
     const added = await runTyping(`${asRoot} user add none`, [['Password of none: ', keys]]);
 
-    expect(added).toEqual({ shown: `Password of none: \n${expectedError}`, code });
+    expect(added).toEqual({ output: `Password of none: \n${expectedError}`, code });
     expect((await etcdctl('user', 'list')).stdout).toBe('root\n');
   });
 
@@ -102,14 +102,14 @@ describe.runIf(hasTerminals())('etcdctl in a terminal', () => {
     const asUser = await runTyping('--user=p get a', [['Password: ', '2\r']]);
     await etcdctl('user', 'delete', 'p');
 
-    expect(changed).toEqual({ shown: 'Password: \nPassword updated\n', code: 0 });
-    expect(asUser.shown).toContain('permission denied');
+    expect(changed).toEqual({ output: 'Password: \nPassword updated\n', code: 0 });
+    expect(asUser.output).toContain('permission denied');
   });
 
   it('reads the value of put until Ctrl-D', async () => {
     const put = await runTyping(`${asRoot} put v`, [['', `one\rtwo\r${ctrlD}`]]);
 
-    expect(put.shown).toContain('OK\n');
+    expect(put.output).toContain('OK\n');
     expect((await etcdctl('get', 'v')).stdout).toBe('v\none\ntwo\n\n');
   });
 
@@ -122,7 +122,7 @@ describe.runIf(hasTerminals())('etcdctl in a terminal', () => {
     ]);
 
     expect(result.code).toBe(0);
-    expect(result.shown).toContain('SUCCESS\n\nOK\n');
+    expect(result.output).toContain('SUCCESS\n\nOK\n');
   });
 
   it.each<[string, [string, string][], string]>([
@@ -138,7 +138,10 @@ describe.runIf(hasTerminals())('etcdctl in a terminal', () => {
   ])('exits %s on Ctrl-C', async (line, dialog, expectedOutput) => {
     const result = await runTyping(`${asRoot} ${line}`, dialog);
 
-    expect(result).toEqual({ shown: expect.stringContaining(expectedOutput) as string, code: 130 });
+    expect(result).toEqual({
+      output: expect.stringContaining(expectedOutput) as string,
+      code: 130,
+    });
   });
 
   it('prompts for a password in the v2 user add', async () => {
@@ -149,7 +152,7 @@ describe.runIf(hasTerminals())('etcdctl in a terminal', () => {
     );
     const options = { endpoints: server.clientUrl };
 
-    expect(added).toEqual({ shown: 'New password: \nUser w created\n', code: 0 });
+    expect(added).toEqual({ output: 'New password: \nUser w created\n', code: 0 });
     expect(
       (await ours2(['--total-timeout=60s', '--username=root:r', 'user', 'list'], options)).stdout,
     ).toContain('w\n');

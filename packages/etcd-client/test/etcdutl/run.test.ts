@@ -39,7 +39,7 @@ async function run(...args: readonly string[]) {
       return Promise.resolve(0);
     },
   });
-  return { code, stdout, stderr, started: invocations };
+  return { code, stdout, stderr, invocations };
 }
 
 describe('etcdutl', () => {
@@ -70,13 +70,7 @@ describe('etcdutl', () => {
   });
 
   it("restores a snapshot by running the store's executable", async () => {
-    const { code, started: invocations } = await run(
-      'snapshot',
-      'restore',
-      'x.db',
-      '--data-dir',
-      'new',
-    );
+    const { code, invocations } = await run('snapshot', 'restore', 'x.db', '--data-dir', 'new');
 
     expect([code, invocations]).toEqual([
       0,

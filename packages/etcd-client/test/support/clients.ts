@@ -7,19 +7,19 @@ import { Etcd3Client } from '../../src/v3/index.js';
 
 type Options = Omit<EtcdClientOptions, 'endpoints'>;
 
-export function client(endpoints: readonly string[], options: Options = {}): EtcdClient {
+export function createClient(endpoints: readonly string[], options: Options = {}): EtcdClient {
   const etcd = new EtcdClient({ endpoints, ...options });
   onTestFinished(() => etcd.close());
   return etcd;
 }
 
-export function client3(endpoints: readonly string[], options: Options = {}): Etcd3Client {
+export function createV3Client(endpoints: readonly string[], options: Options = {}): Etcd3Client {
   const etcd = new Etcd3Client({ endpoints, ...options });
   onTestFinished(() => etcd.close());
   return etcd;
 }
 
-export async function until(
+export async function waitUntil(
   description: string,
   condition: () => boolean | Promise<boolean>,
 ): Promise<void> {

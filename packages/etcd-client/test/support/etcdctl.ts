@@ -10,7 +10,7 @@ import { runEtcdctl } from '../../src/etcdctl/run.js';
 import { runEtcdctl3 } from '../../src/etcdctl3/run.js';
 import { realEtcdctl } from './servers.js';
 
-export type Ran = { readonly stdout: string; readonly stderr: string; readonly code: number };
+export type RunResult = { readonly stdout: string; readonly stderr: string; readonly code: number };
 
 export type RunOptions = {
   readonly endpoints?: string;
@@ -24,24 +24,23 @@ export type RunOptions = {
 };
 
 /** On a busy machine, etcdctl's default timeouts of a few seconds may be too short. */
-export const patient = { ETCDCTL_COMMAND_TIMEOUT: '60s', ETCDCTL_DIAL_TIMEOUT: '60s' };
+export const longTimeouts = { ETCDCTL_COMMAND_TIMEOUT: '60s', ETCDCTL_DIAL_TIMEOUT: '60s' };
 
-export type Runner = (args: readonly string[], options?: RunOptions) => Promise<Ran>;
+export type Runner = (args: readonly string[], options?: RunOptions) => Promise<RunResult>;
 
 /** Runs our v2 etcdctl. */
-export const ours = inProcessRunner(runEtcdctl);
+export const runOurs = inProcessRunner(runEtcdctl);
 /** Runs our v2 etcdctl as if ETCDCTL_API were unset, and strips the warnings about the other API. */
-export const oursOnBoth: Runner = async (args, options) => {
-  const result = await inProcessRunner((argv, io) => runEtcdctl(argv, { ...io, isFree: true }))(
-    args,
-    options,
-  );
+export const runOursOnBothApis: Runner = async (args, options) => {
+  const result = await inProcessRunner((argv, io) =>
+    runEtcdctl(argv, { ...io, mayUseBothApis: true }),
+  )(args, options);
   return { ...result, stderr: result.stderr.replace(/^Warning: .*\n( {2}.*\n)*/gm, '') };
 };
-export const real = realRunner('2');
+export const runReal = realRunner('2');
 /** Runs our v3 etcdctl. */
-export const ours3 = inProcessRunner(runEtcdctl3);
-export const real3 = realRunner('3');
+export const runOursV3 = inProcessRunner(runEtcdctl3);
+export const runRealV3 = realRunner('3');
 
 /** Starts our etcdctl as a process with piped standard input and output. It is killed when the test ends. */
 export function startEtcdctl(

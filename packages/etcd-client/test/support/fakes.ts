@@ -11,17 +11,21 @@ import type { AddressInfo, Server, Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { leniency } from '@corral/kit';
-import { makeAuthority } from '@corral/kit/testing';
-import type { Wanted } from '@corral/kit/testing';
+import { legacyCipherOptions } from '@corral/kit';
+import { createTestAuthority } from '@corral/kit/testing';
+import type { IssueOptions } from '@corral/kit/testing';
 import { onTestFinished } from 'vitest';
 
-export type Seen = { readonly method: string; readonly path: string; readonly body: string };
+export type RecordedRequest = {
+  readonly method: string;
+  readonly path: string;
+  readonly body: string;
+};
 
 export type FakeMember = {
   readonly url: string;
   /** The complete requests, in order of arrival. */
-  readonly seen: Seen[];
+  readonly requests: RecordedRequest[];
   /** Returns the number of connections accepted so far. */
   connections(): number;
   /** Destroys all open connections. */
@@ -52,9 +56,9 @@ async function listenOnLoopback(
 
 /** Starts a server that reads each complete request and then calls `respond`. */
 export async function fakeMember(
-  respond: (response: ServerResponse, request: Seen) => void,
+  respond: (response: ServerResponse, request: RecordedRequest) => void,
 ): Promise<FakeMember> {
-  const requests: Seen[] = [];
+  const requests: RecordedRequest[] = [];
   const handle: RequestListener = (request, response) => {
     void text(request).then(
       (body) => {
@@ -70,7 +74,7 @@ export async function fakeMember(
   );
   return {
     url,
-    seen: requests,
+    requests,
     connections: count,
     dropConnections: () => {
       for (const socket of sockets) socket.destroy();
@@ -85,19 +89,19 @@ export async function fakeTls(options: ServerOptions, respond: RequestListener):
 }
 
 /** Starts an HTTPS server with a certificate from a new CA. Returns its URL and the paths of both certificates. */
-export async function fakeCertified(
-  certificateOptions: Wanted,
+export async function fakeTlsWithNewCa(
+  certificateOptions: IssueOptions,
   respond: RequestListener,
 ): Promise<{ readonly url: string; readonly ca: string; readonly cert: string }> {
-  const dir = newFolder();
-  const ca = makeAuthority(dir);
+  const dir = createTempDir();
+  const ca = createTestAuthority(dir);
   const pair = ca.issue('server', certificateOptions);
   const [cert, key] = [pair.cert, pair.key].map((file) => readFileSync(file, 'utf8'));
-  const url = await fakeTls({ cert, key, ...leniency([cert ?? '']) }, respond);
+  const url = await fakeTls({ cert, key, ...legacyCipherOptions([cert ?? '']) }, respond);
   return { url, ca: ca.cert, cert: pair.cert };
 }
 
-export function newFolder(): string {
+export function createTempDir(): string {
   const dir = mkdtempSync(join(tmpdir(), 'corral-etcd-client-'));
   onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
   return dir;
@@ -122,7 +126,7 @@ export function sendJson(
 }
 
 /** The response body for setting the key /a. */
-export const written = {
+export const setResponse = {
   action: 'set',
   node: { key: '/a', value: '1', createdIndex: 7, modifiedIndex: 7 },
 };

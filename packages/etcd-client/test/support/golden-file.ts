@@ -7,16 +7,16 @@
 //   = 4           the exit code
 //   ~ reason      why our etcdctl differs, followed by its result
 import { readFileSync, writeFileSync } from 'node:fs';
-import type { Ran } from './etcdctl.js';
+import type { RunResult } from './etcdctl.js';
 
 export type Golden = {
-  readonly remarks: readonly string[];
+  readonly comments: readonly string[];
   readonly line: string;
-  readonly recorded: Ran;
-  readonly ours: { readonly reason: string; readonly answer: Ran } | undefined;
+  readonly recorded: RunResult;
+  readonly ours: { readonly reason: string; readonly result: RunResult } | undefined;
 };
 
-const emptyResult: Ran = { stdout: '', stderr: '', code: 0 };
+const emptyResult: RunResult = { stdout: '', stderr: '', code: 0 };
 
 export function readGoldens(path: string): Golden[] {
   const goldens: Golden[] = [];
@@ -27,7 +27,7 @@ export function readGoldens(path: string): Golden[] {
     if (marker === '') continue;
     if (marker === '#') comments.push(rest);
     else if (marker === '$') {
-      goldens.push({ remarks: comments, line: rest, recorded: emptyResult, ours: undefined });
+      goldens.push({ comments, line: rest, recorded: emptyResult, ours: undefined });
       comments = [];
     } else if (last === undefined)
       throw new Error(`${path}: "${text}" comes before the first command line`);
@@ -38,13 +38,13 @@ export function readGoldens(path: string): Golden[] {
 
 function addLine(golden: Golden, marker: string, text: string, path: string): Golden {
   const { ours, recorded } = golden;
-  if (marker === '~') return { ...golden, ours: { reason: text, answer: emptyResult } };
+  if (marker === '~') return { ...golden, ours: { reason: text, result: emptyResult } };
   if (ours === undefined)
     return { ...golden, recorded: appendToResult(recorded, marker, text, path) };
-  return { ...golden, ours: { ...ours, answer: appendToResult(ours.answer, marker, text, path) } };
+  return { ...golden, ours: { ...ours, result: appendToResult(ours.result, marker, text, path) } };
 }
 
-function appendToResult(result: Ran, marker: string, text: string, path: string): Ran {
+function appendToResult(result: RunResult, marker: string, text: string, path: string): RunResult {
   switch (marker) {
     case '|':
       return { ...result, stdout: `${result.stdout}${text}\n` };
@@ -62,16 +62,16 @@ function appendToResult(result: Ran, marker: string, text: string, path: string)
 }
 
 export function writeGoldens(path: string, goldens: readonly Golden[]): void {
-  const blocks = goldens.map(({ remarks: comments, line, recorded, ours }) => [
+  const blocks = goldens.map(({ comments, line, recorded, ours }) => [
     ...comments.map((comment) => `# ${comment}`),
     `$ ${line}`,
     ...renderResult(recorded),
-    ...(ours === undefined ? [] : [`~ ${ours.reason}`, ...renderResult(ours.answer)]),
+    ...(ours === undefined ? [] : [`~ ${ours.reason}`, ...renderResult(ours.result)]),
   ]);
   writeFileSync(path, `${blocks.map((block) => block.join('\n')).join('\n\n')}\n`);
 }
 
-function renderResult({ stdout, stderr, code }: Ran): string[] {
+function renderResult({ stdout, stderr, code }: RunResult): string[] {
   return [...prefixLines(stdout, '| ', ': '), ...prefixLines(stderr, '! ', '? '), `= ${code}`];
 }
 

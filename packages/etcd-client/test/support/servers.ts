@@ -16,7 +16,7 @@ export const ourEtcd = join(import.meta.dirname, '../../../../node_modules/.bin/
 export const ourNewerEtcd = join(ourEtcd, '../etcd');
 
 /** Whether all `programs` exist. Logs the missing ones in one line. */
-export function installed(...programs: readonly string[]): boolean {
+export function areInstalled(...programs: readonly string[]): boolean {
   const missing = programs.filter((program) => !existsSync(program));
   if (missing.length > 0) console.log(`etcd-client: no ${missing.join(', ')} here, not compared`);
   return missing.length === 0;

@@ -1,9 +1,9 @@
 // Runs our etcdctl in a pseudo-terminal, using script(1) from util-linux.
 import { spawn, spawnSync } from 'node:child_process';
 import { join } from 'node:path';
-import { tellNotTested } from '@corral/kit/testing';
+import { reportNotTested } from '@corral/kit/testing';
 import { onTestFinished } from 'vitest';
-import { until } from './clients.js';
+import { waitUntil } from './clients.js';
 
 const program = join(import.meta.dirname, '../../bin/etcdctl.js');
 
@@ -11,21 +11,21 @@ export function hasTerminals(): boolean {
   const { error, stdout } = spawnSync('script', ['--version'], { encoding: 'utf8' });
   const isAvailable = error === undefined && stdout.includes('util-linux');
   if (!isAvailable)
-    tellNotTested('etcdctl at a terminal is not tested here: no script(1) of util-linux');
+    reportNotTested('etcdctl at a terminal is not tested here: no script(1) of util-linux');
   return isAvailable;
 }
 
-export type AtTerminal = { readonly shown: string; readonly code: number };
+export type TerminalResult = { readonly output: string; readonly code: number };
 
 /**
  * Types each input of `dialog` as soon as its prompt appears. Afterwards, checks with `stty` that
  * terminal echo is on again.
  */
-export async function atTerminal(
+export async function runInTerminal(
   args: readonly string[],
   dialog: readonly (readonly [shown: string, typed: string])[],
   environment: Readonly<Record<string, string>>,
-): Promise<AtTerminal> {
+): Promise<TerminalResult> {
   // The trap lets the surrounding shell survive Ctrl-C.
   const line = `trap : INT; '${process.execPath}' '${program}' ${args.join(' ')}; echo "<$?>"; stty -a`;
   const child = spawn('script', ['-qec', line, '/dev/null'], {
@@ -37,13 +37,13 @@ export async function atTerminal(
   child.stdout.on('data', (data: Buffer) => (screen += data.toString().replaceAll('\r\n', '\n')));
   let offset = 0;
   for (const [prompt, input] of dialog) {
-    await until(`"${prompt}" on the terminal`, () => screen.includes(prompt, offset));
+    await waitUntil(`"${prompt}" on the terminal`, () => screen.includes(prompt, offset));
     offset = screen.indexOf(prompt, offset) + prompt.length;
     child.stdin.write(input);
   }
   const exitPattern = /^([^]*)<(\d+)>\n[^]* (-?echo) /;
-  await until('the program to exit', () => exitPattern.test(screen));
+  await waitUntil('the program to exit', () => exitPattern.test(screen));
   const [, output = '', code, echo] = exitPattern.exec(screen) ?? [];
   if (echo !== 'echo') throw new Error(`terminal echo was left off: ${screen}`);
-  return { shown: output, code: Number(code) };
+  return { output, code: Number(code) };
 }

@@ -4,14 +4,14 @@ import type { Failure } from '@corral/etcd3';
 import { refusingUrl } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import type { Etcd3Client } from '../../src/v3/index.js';
-import { client3 } from '../support/clients.js';
+import { createV3Client } from '../support/clients.js';
 import { fakeMember, sendJson } from '../support/fakes.js';
 import type { FakeMember } from '../support/fakes.js';
 
 const clientWithEndpoints = (...endpoints: readonly string[]): Etcd3Client =>
-  client3(endpoints, { timeoutMs: 20_000 });
+  createV3Client(endpoints, { timeoutMs: 20_000 });
 const rootClient = (url: string): Etcd3Client =>
-  client3([url], { username: 'root', password: 'x' });
+  createV3Client([url], { username: 'root', password: 'x' });
 
 const acceptingMember = (revision = '7'): Promise<FakeMember> =>
   fakeMember((response) => sendJson(response, 200, { header: { revision } }));
@@ -38,7 +38,7 @@ describe('v3 writes', () => {
     const write = clientWithEndpoints(first.url, second.url).put('a', '1');
 
     await expect(write).rejects.toMatchObject({ code: 'E_UNKNOWN_OUTCOME' });
-    expect(second.seen).toEqual([]);
+    expect(second.requests).toEqual([]);
   });
 
   it.each([
@@ -86,7 +86,7 @@ describe('v3 writes', () => {
     const repeatedWrite = clientWithEndpoints(first.url).put('a', '1');
 
     expect(error).toContain(failure.message);
-    expect(second.seen).toEqual([]);
+    expect(second.requests).toEqual([]);
     await expect(repeatedWrite).rejects.toMatchObject({ code });
   });
 });
@@ -140,7 +140,7 @@ it('sends nothing after the client is closed', async () => {
   etcd.close();
 
   await expect(etcd.put('a', '1')).rejects.toMatchObject({ code: 'E_NO_ENDPOINT' });
-  expect(member.seen).toEqual([]);
+  expect(member.requests).toEqual([]);
 });
 
 it('reports an unknown outcome for a write whose response cannot be parsed', async () => {
@@ -155,7 +155,7 @@ describe('authentication', () => {
   /** Starts a member that issues a new token for each login and accepts only the latest one. */
   const memberWithAuth = async (
     rejection = failures.invalidAuthToken,
-  ): Promise<{ readonly url: string; forget: () => void }> => {
+  ): Promise<{ readonly url: string; invalidateToken: () => void }> => {
     let tokenCount = 0;
     let validToken = '';
     const { url } = await fakeMember((response, { path }) => {
@@ -175,14 +175,14 @@ describe('authentication', () => {
       } else
         response.writeHead(httpStatusOf(rejection.code).status).end(writeJsonFailure(rejection));
     });
-    return { url, forget: () => void (validToken = 'none') };
+    return { url, invalidateToken: () => void (validToken = 'none') };
   };
 
   it.each([
     ['has expired', failures.invalidAuthToken],
     ['has an old auth revision', failures.oldAuthRevision],
   ])('logs in once, and again when the token %s', async (_label, rejection) => {
-    const { url, forget: invalidateToken } = await memberWithAuth(rejection);
+    const { url, invalidateToken } = await memberWithAuth(rejection);
     const etcd = rootClient(url);
 
     const initialResults = await Promise.all([etcd.put('a', '1'), etcd.put('a', '2')]);
@@ -193,7 +193,7 @@ describe('authentication', () => {
   });
 
   it('logs in again only once for concurrent calls whose token has expired', async () => {
-    const { url, forget: invalidateToken } = await memberWithAuth();
+    const { url, invalidateToken } = await memberWithAuth();
     const etcd = rootClient(url);
     await etcd.put('a', '1');
     invalidateToken();
@@ -220,7 +220,7 @@ describe('authentication', () => {
     ['has an old auth revision', failures.oldAuthRevision],
     ['is missing because auth was enabled later', failures.emptyUserName],
   ])('resumes a watch whose token %s', async (_label, rejection) => {
-    const { url, forget: invalidateToken } = await memberWithAuth(rejection);
+    const { url, invalidateToken } = await memberWithAuth(rejection);
     const etcd = rootClient(url);
     await etcd.put('a', '1');
     invalidateToken();

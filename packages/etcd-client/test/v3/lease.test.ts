@@ -4,7 +4,7 @@ import { rpcs, writeJson, writeJsonResult } from '@corral/etcd3';
 import type { MessageOf, Sparse } from '@corral/etcd3';
 import { ManualClock } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
-import { client3, until } from '../support/clients.js';
+import { createV3Client, waitUntil } from '../support/clients.js';
 import { fakeMember } from '../support/fakes.js';
 import type { FakeMember } from '../support/fakes.js';
 
@@ -42,8 +42,8 @@ async function startMember(
   return { ...fake, stop: () => void (isStopped = true) };
 }
 
-const countRequests = ({ seen }: FakeMember, path: string): number =>
-  seen.filter((request) => request.path === path).length;
+const countRequests = ({ requests }: FakeMember, path: string): number =>
+  requests.filter((request) => request.path === path).length;
 
 const contenderKey = { key: 'job/7', createRevision: 10 };
 const olderKey = { key: 'job/1', createRevision: 9 };
@@ -52,23 +52,26 @@ it('gets a lease from another member when the first one dies', async () => {
   const first = await fakeMember((response) => void response.socket?.destroy());
   const second = await startMember();
 
-  expect((await client3([first.url, second.url]).lease(60)).id).toBe(7n);
+  expect((await createV3Client([first.url, second.url]).lease(60)).id).toBe(7n);
 });
 
 it('renews a lease three times per TTL, and loses it when renewals keep failing', async () => {
   const clock = new ManualClock();
   const store = await startMember();
-  const etcd = client3([store.url], { clock });
+  const etcd = createV3Client([store.url], { clock });
   const lease = await etcd.lease(60);
   for (const renewalCount of [1, 2, 3, 4]) {
     await clock.advance(20_000);
-    await until('a renewal', () => countRequests(store, '/v3/lease/keepalive') === renewalCount);
-    await until("the renewal's response", () => clock.pendingTimers === 1);
+    await waitUntil(
+      'a renewal',
+      () => countRequests(store, '/v3/lease/keepalive') === renewalCount,
+    );
+    await waitUntil("the renewal's response", () => clock.pendingTimers === 1);
   }
 
   const wasLost = lease.lost.aborted;
   store.stop();
-  await until('the lease to be lost', async () => {
+  await waitUntil('the lease to be lost', async () => {
     await clock.advance(20_000);
     return lease.lost.aborted;
   });
@@ -77,21 +80,21 @@ it('renews a lease three times per TTL, and loses it when renewals keep failing'
 });
 
 it('marks a lease as lost when its client closes, which stops the renewals', async () => {
-  const etcd = client3([(await startMember()).url]);
+  const etcd = createV3Client([(await startMember()).url]);
   const lease = await etcd.lease(60);
 
   etcd.close();
-  await until('the lease to be lost', () => lease.lost.aborted);
+  await waitUntil('the lease to be lost', () => lease.lost.aborted);
 
   expect(String(lease.lost.reason)).toContain('closed');
 });
 
 it('fails a pending lock when the client closes', async () => {
   const store = await startMember([[contenderKey, olderKey]]);
-  const etcd = client3([store.url]);
+  const etcd = createV3Client([store.url]);
   const lock = etcd.lock('job');
   const rejection = expect(lock).rejects.toThrow('closed');
-  await until('the watch on the predecessor', () => countRequests(store, '/v3/watch') === 1);
+  await waitUntil('the watch on the predecessor', () => countRequests(store, '/v3/watch') === 1);
 
   etcd.close();
 
@@ -101,12 +104,12 @@ it('fails a pending lock when the client closes', async () => {
 it('does not grant the lock to a contender whose key was deleted', async () => {
   const { url } = await startMember([[]]);
 
-  await expect(client3([url]).lock('job')).rejects.toThrow(/job\/7 .*deleted/);
+  await expect(createV3Client([url]).lock('job')).rejects.toThrow(/job\/7 .*deleted/);
 });
 
 it('keeps waiting for a lock when the history is compacted', async () => {
   const compacted = { created: true, canceled: true, compactRevision: 99 };
   const { url } = await startMember([[contenderKey, olderKey], [contenderKey]], compacted);
 
-  expect((await client3([url]).lock('job')).key).toBe('job/7');
+  expect((await createV3Client([url]).lock('job')).key).toBe('job/7');
 });

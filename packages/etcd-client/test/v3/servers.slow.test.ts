@@ -2,11 +2,11 @@
 import { ManualClock } from '@corral/kit/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Etcd3Client } from '../../src/v3/index.js';
-import { until } from '../support/clients.js';
-import { installed, ourEtcd, realEtcd, startServer } from '../support/servers.js';
+import { waitUntil } from '../support/clients.js';
+import { areInstalled, ourEtcd, realEtcd, startServer } from '../support/servers.js';
 import type { RunningServer } from '../support/servers.js';
 
-const programs = [ourEtcd, ...(installed(realEtcd) ? [realEtcd] : [])];
+const programs = [ourEtcd, ...(areInstalled(realEtcd) ? [realEtcd] : [])];
 
 describe.each(programs)('Etcd3Client against %s', (program) => {
   let server: RunningServer;
@@ -102,12 +102,12 @@ describe.each(programs)('Etcd3Client against %s', (program) => {
     // Without successful renewals, both leases would be lost after a minute.
     for (let i = 0; i < 4; i++) {
       await clock.advance(20_000);
-      await until('both renewals', () => clock.pendingTimers === 2);
+      await waitUntil('both renewals', () => clock.pendingTimers === 2);
     }
     const wereLost = [keptLease.lost.aborted, revokedLease.lost.aborted];
     await etcd.call('leaseRevoke', { id: revokedLease.id });
     await clock.advance(20_000);
-    await until('the lease to be lost', () => revokedLease.lost.aborted);
+    await waitUntil('the lease to be lost', () => revokedLease.lost.aborted);
 
     expect(wereLost).toEqual([false, false]);
     expect(String(revokedLease.lost.reason)).toContain('requested lease not found');
@@ -132,7 +132,7 @@ describe.each(programs)('Etcd3Client against %s', (program) => {
     const waiters: Promise<void>[] = [];
     for (const [i, name] of ['b', 'c'].entries()) {
       waiters.push(hold(name));
-      await until('the queue', async () => {
+      await waitUntil('the queue', async () => {
         return (await etcd.list({ prefix: 'job/' })).count === i + 2;
       });
     }

@@ -1,6 +1,6 @@
 // Tests malformed transactions from callers that are not type-checked.
 import { expect, it } from 'vitest';
-import { txnRequestOf } from '../../src/v3/transaction.js';
+import { toTxnRequest } from '../../src/v3/transaction.js';
 import type { Transaction } from '../../src/v3/transaction.js';
 
 it.each([
@@ -18,11 +18,11 @@ it.each([
   [{ then: [{ set: 'a', value: '1' }] }, 'an operation has the unknown field set'],
   [{ then: [{ put: 'a', value: 1 }] }, 'keys and values must be strings or bytes, not 1'],
 ])('rejects %j before sending it', (transaction, message) => {
-  expect(() => txnRequestOf(transaction as unknown as Transaction)).toThrow(message);
+  expect(() => toTxnRequest(transaction as unknown as Transaction)).toThrow(message);
 });
 
 it('encodes a comparison with version 0, which tests that a key is absent', () => {
-  const { compare, success } = txnRequestOf({
+  const { compare, success } = toTxnRequest({
     if: [{ key: 'a', version: 0 }],
     then: [{ put: 'a', value: '1', previous: true }],
   });

@@ -3,7 +3,7 @@ import { failures, writeJsonResult, writeJsonStreamFailure, rpcs } from '@corral
 import type { Sparse, WatchResponse } from '@corral/etcd3';
 import type { ServerResponse } from 'node:http';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { client3 } from '../support/clients.js';
+import { createV3Client } from '../support/clients.js';
 import { fakeMember, sendJson } from '../support/fakes.js';
 import type { FakeMember } from '../support/fakes.js';
 
@@ -39,7 +39,7 @@ async function collectRevisions(
   count: number,
 ): Promise<readonly number[]> {
   const revisions: number[] = [];
-  for await (const { kv } of client3(endpoints).watch('a')) {
+  for await (const { kv } of createV3Client(endpoints).watch('a')) {
     revisions.push(kv.modRevision);
     if (revisions.length === count) break;
   }
@@ -56,7 +56,7 @@ describe('watch failover', () => {
     const [first, second] = [await watchableMember(2, fail), await watchableMember(2)];
 
     expect(await collectRevisions([first.url, second.url], 4)).toEqual([11, 12, 13, 14]);
-    expect(first.seen.filter(({ path }) => path === '/v3/watch')).toHaveLength(1);
+    expect(first.requests.filter(({ path }) => path === '/v3/watch')).toHaveLength(1);
   });
 });
 
@@ -66,14 +66,14 @@ it("fails a watch with the cluster's error when its revision has been compacted"
     response.write(writeJsonResult(rpcs.watch.response, { canceled: true, compactRevision: 9 }));
   });
 
-  const first = client3([url]).watch('a', { fromRevision: 3 }).next();
+  const first = createV3Client([url]).watch('a', { fromRevision: 3 }).next();
 
   await expect(first).rejects.toMatchObject({ message: failures.compacted.message });
 });
 
 it('ends a watch when its client closes', async () => {
   const { url } = await watchableMember(1);
-  const etcd = client3([url]);
+  const etcd = createV3Client([url]);
   const watch = etcd.watch('a');
   await watch.next();
 
@@ -84,11 +84,11 @@ it('ends a watch when its client closes', async () => {
 });
 
 it('ends a watch that has not started yet when its client closes', async () => {
-  const { url, seen } = await fakeMember(() => etcd.close());
-  const etcd = client3([url]);
+  const { url, requests } = await fakeMember(() => etcd.close());
+  const etcd = createV3Client([url]);
 
   expect(await etcd.watch('a').next()).toEqual({ done: true, value: undefined });
-  expect(seen).toHaveLength(1);
+  expect(requests).toHaveLength(1);
 });
 
 it('starts many watches on one client without a process warning', async () => {
@@ -97,7 +97,7 @@ it('starts many watches on one client without a process warning', async () => {
   process.on('warning', onWarning);
   onTestFinished(() => void process.off('warning', onWarning));
   const { url } = await watchableMember(1);
-  const etcd = client3([url]);
+  const etcd = createV3Client([url]);
 
   await Promise.all(Array.from({ length: 12 }, () => etcd.watch('a').next()));
 

@@ -1,7 +1,7 @@
 // The statistics and hashes that the snapshot commands report for a database, computed as in etcd.
 import { CodedError, extendCrc32c } from '@corral/kit';
 import type { DatabaseReader } from './read.js';
-import { revisionOf } from './records.js';
+import { decodeRevision } from './records.js';
 
 /** The values that `snapshot status` prints. */
 export type Summary = {
@@ -18,7 +18,7 @@ export type Summary = {
   readonly version: string;
 };
 
-export function summaryOf(database: DatabaseReader): Summary {
+export function summarizeDatabase(database: DatabaseReader): Summary {
   const liveKeys = new Set<string>();
   let hash = 0;
   let revision = 0;
@@ -32,7 +32,7 @@ export function summaryOf(database: DatabaseReader): Summary {
       totalKeys++;
       if (bucket === 'meta' && key.toString() === 'storageVersion') version = value.toString();
       if (bucket !== 'key') continue;
-      const { deleted, kv } = revisionOf(pair);
+      const { deleted, kv } = decodeRevision(pair);
       revision = kv.modRevision;
       if (deleted) liveKeys.delete(kv.key);
       else liveKeys.add(kv.key);
@@ -53,12 +53,9 @@ export type HistoryHash = {
 export class RevisionError extends CodedError<'E_REVISION'> {}
 
 /** Computes etcd's HashKV at `requestedRevision`, where 0 means the latest. See etcd's storage/mvcc/hash.go. */
-export function historyHashOf(database: DatabaseReader, requestedRevision = 0): HistoryHash {
+export function hashHistory(database: DatabaseReader, requestedRevision = 0): HistoryHash {
   const compactRevision = database.progress().compactRevision || -1;
-  const { newest: latestRevision, kept: liveChanges } = scanRevisions(
-    database,
-    requestedRevision || Infinity,
-  );
+  const { latestRevision, liveChanges } = scanRevisions(database, requestedRevision || Infinity);
   if (requestedRevision > latestRevision)
     throw new RevisionError('E_REVISION', 'mvcc: required revision is a future revision');
   if (requestedRevision > 0 && requestedRevision < compactRevision) {
@@ -67,7 +64,7 @@ export function historyHashOf(database: DatabaseReader, requestedRevision = 0): 
   const revision = requestedRevision || latestRevision;
   let hash = extendCrc32c(0, Buffer.from('key'));
   for (const pair of database.pairs('key')) {
-    const { deleted, sub, kv } = revisionOf(pair);
+    const { deleted, sub, kv } = decodeRevision(pair);
     const { modRevision, key } = kv;
     if (modRevision > revision) break;
     const isCompacted = modRevision <= compactRevision && liveChanges.size > 0;
@@ -83,7 +80,7 @@ export function historyHashOf(database: DatabaseReader, requestedRevision = 0): 
 function scanRevisions(
   database: DatabaseReader,
   revision: number,
-): { readonly newest: number; readonly kept: ReadonlyMap<string, string> } {
+): { readonly latestRevision: number; readonly liveChanges: ReadonlyMap<string, string> } {
   const liveChanges = new Map<string, string>();
   // An empty store is at revision 1.
   let latestRevision = 1;
@@ -93,7 +90,7 @@ function scanRevisions(
     if (deleted) liveChanges.delete(kv.key);
     else liveChanges.set(kv.key, formatChangeId(latestRevision, sub));
   }
-  return { newest: latestRevision, kept: liveChanges };
+  return { latestRevision, liveChanges };
 }
 
 function formatChangeId(revision: number, sub: number): string {

@@ -5,8 +5,8 @@
 import { CodedError } from '@corral/kit';
 
 export const pageSize = 4096;
-export const pageHeadSize = 16;
-export const elementHeadSize = 16;
+export const pageHeaderSize = 16;
+export const elementHeaderSize = 16;
 export const metaSize = 64;
 
 export const pageKinds = { branch: 1, leaf: 2, meta: 4, freelist: 16 } as const;

@@ -4,10 +4,10 @@ import type { Meta, Pair } from './layout.js';
 import {
   bucketFlag,
   checksum,
-  elementHeadSize,
+  elementHeaderSize,
   formatVersion,
   magic,
-  pageHeadSize,
+  pageHeaderSize,
   pageKinds,
   pageSize,
 } from './layout.js';
@@ -24,7 +24,9 @@ export type Bucket = { readonly name: string; readonly pairs: () => Iterable<Pai
 type Child = { readonly key: Buffer; readonly page: number };
 
 /** Yields all pages after the two meta pages, and returns the content for those. */
-export function* pagesOf(buckets: readonly Bucket[]): Generator<Page, Omit<Meta, 'transaction'>> {
+export function* layOutPages(
+  buckets: readonly Bucket[],
+): Generator<Page, Omit<Meta, 'transaction'>> {
   const freelist = 2;
   yield {
     id: freelist,
@@ -38,23 +40,23 @@ export function* pagesOf(buckets: readonly Bucket[]): Generator<Page, Omit<Meta,
     const value = Buffer.alloc(16);
     value.writeBigUInt64LE(BigInt(tree.root));
     roots.push({ key: Buffer.from(name), value });
-    nextPageId = tree.next;
+    nextPageId = tree.nextPageId;
   }
   const tree = yield* layOutTree(roots, nextPageId, bucketFlag);
-  return { root: tree.root, freelist, pages: tree.next };
+  return { root: tree.root, freelist, pages: tree.nextPageId };
 }
 
 /** Renders page 0 or 1. Readers use the one with the higher transaction ID. */
-export function metaPage(id: number, meta: Omit<Meta, 'transaction'>): Buffer {
+export function renderMetaPage(id: number, meta: Omit<Meta, 'transaction'>): Buffer {
   const page = allocatePage(id, pageKinds.meta, 0, pageSize);
   [magic, formatVersion, pageSize, 0].forEach((number, index) =>
-    page.writeUInt32LE(number, pageHeadSize + index * 4),
+    page.writeUInt32LE(number, pageHeaderSize + index * 4),
   );
   [meta.root, 0, meta.freelist, meta.pages, id].forEach((number, index) =>
-    page.writeBigUInt64LE(BigInt(number), pageHeadSize + 16 + index * 8),
+    page.writeBigUInt64LE(BigInt(number), pageHeaderSize + 16 + index * 8),
   );
-  const end = pageHeadSize + 56;
-  page.writeBigUInt64LE(checksum(page.subarray(pageHeadSize, end)), end);
+  const end = pageHeaderSize + 56;
+  page.writeBigUInt64LE(checksum(page.subarray(pageHeaderSize, end)), end);
   return page;
 }
 
@@ -63,7 +65,7 @@ function* layOutTree(
   pairs: Iterable<Pair>,
   firstPageId: number,
   flags: number,
-): Generator<Page, { readonly root: number; readonly next: number }> {
+): Generator<Page, { readonly root: number; readonly nextPageId: number }> {
   let nextPageId = firstPageId;
   let children: Child[] = [];
   const sizeOf = ({ key, value }: Pair): number => key.length + value.length;
@@ -86,7 +88,7 @@ function* layOutTree(
     }
     children = parents;
   }
-  return { root: (children[0] as Child).page, next: nextPageId };
+  return { root: (children[0] as Child).page, nextPageId };
 }
 
 /** Groups elements into pages, and yields each group with its size in bytes. No elements yield one empty group. */
@@ -96,13 +98,13 @@ function* groupIntoPages<T>(
   elementsMin: number,
 ): Generator<readonly [readonly T[], number]> {
   let group: T[] = [];
-  let size = pageHeadSize;
+  let size = pageHeaderSize;
   for (const element of elements) {
-    const elementSize = elementHeadSize + sizeOf(element);
+    const elementSize = elementHeaderSize + sizeOf(element);
     if (group.length >= elementsMin && size + elementSize > pageSize) {
       yield [group, size];
       group = [];
-      size = pageHeadSize;
+      size = pageHeaderSize;
     }
     group.push(element);
     size += elementSize;
@@ -112,9 +114,9 @@ function* groupIntoPages<T>(
 
 function renderLeafPage(id: number, pairs: readonly Pair[], size: number, flags: number): Buffer {
   const page = allocatePage(id, pageKinds.leaf, pairs.length, size);
-  let offset = pageHeadSize + pairs.length * elementHeadSize;
+  let offset = pageHeaderSize + pairs.length * elementHeaderSize;
   pairs.forEach(({ key, value }, index) => {
-    const headerOffset = pageHeadSize + index * elementHeadSize;
+    const headerOffset = pageHeaderSize + index * elementHeaderSize;
     page.writeUInt32LE(flags, headerOffset);
     page.writeUInt32LE(offset - headerOffset, headerOffset + 4);
     page.writeUInt32LE(key.length, headerOffset + 8);
@@ -127,9 +129,9 @@ function renderLeafPage(id: number, pairs: readonly Pair[], size: number, flags:
 
 function renderBranchPage(id: number, children: readonly Child[], size: number): Buffer {
   const page = allocatePage(id, pageKinds.branch, children.length, size);
-  let offset = pageHeadSize + children.length * elementHeadSize;
+  let offset = pageHeaderSize + children.length * elementHeaderSize;
   children.forEach(({ key, page: child }, index) => {
-    const headerOffset = pageHeadSize + index * elementHeadSize;
+    const headerOffset = pageHeaderSize + index * elementHeaderSize;
     page.writeUInt32LE(offset - headerOffset, headerOffset);
     page.writeUInt32LE(key.length, headerOffset + 4);
     page.writeBigUInt64LE(BigInt(child), headerOffset + 8);

@@ -10,15 +10,15 @@ import {
   DatabaseError,
   bucketFlag,
   checksum,
-  elementHeadSize,
+  elementHeaderSize,
   formatVersion,
   magic,
   metaSize,
-  pageHeadSize,
+  pageHeaderSize,
   pageKinds,
 } from './layout.js';
 import type { Progress, StoredLease, StoredRevision } from './records.js';
-import { authDataOf, leaseOf, progressOf, revisionOf } from './records.js';
+import { decodeAuthBuckets, decodeLease, decodeProgress, decodeRevision } from './records.js';
 
 type Element = Pair & { readonly flags: number; readonly child: number };
 
@@ -44,7 +44,7 @@ function isValidMeta(bytes: Buffer): boolean {
  * the start of a database.
  */
 export function declaredDatabaseSize(start: Buffer): number | undefined {
-  const meta = start.subarray(pageHeadSize);
+  const meta = start.subarray(pageHeaderSize);
   if (meta.length < metaSize || !isValidMeta(meta)) return undefined;
   return meta.readUInt32LE(8) * Number(meta.readBigUInt64LE(40));
 }
@@ -65,8 +65,8 @@ export class DatabaseReader implements Disposable {
       if (stats.isDirectory()) throw this.#damagedError('it is a directory');
       if (!stats.isFile()) throw this.#damagedError('it is not a regular file');
       this.#size = stats.size;
-      const firstPage = this.#read(0, pageHeadSize + metaSize);
-      this.#pageSize = firstPage.readUInt32LE(pageHeadSize + 8);
+      const firstPage = this.#read(0, pageHeaderSize + metaSize);
+      this.#pageSize = firstPage.readUInt32LE(pageHeaderSize + 8);
       this.#meta = this.#readLatestMeta();
       if (this.size > this.#size) throw this.#damagedError('it is truncated');
       // Last, because it reads the whole file.
@@ -79,21 +79,21 @@ export class DatabaseReader implements Disposable {
 
   /** Yields all revisions that have not been compacted, in order. */
   *revisions(): Generator<StoredRevision> {
-    for (const pair of this.pairs('key')) yield revisionOf(pair);
+    for (const pair of this.pairs('key')) yield decodeRevision(pair);
   }
 
   leases(): readonly StoredLease[] {
-    return Array.from(this.pairs('lease'), leaseOf);
+    return Array.from(this.pairs('lease'), decodeLease);
   }
 
   progress(): Progress {
-    return progressOf(this.pairs('meta'));
+    return decodeProgress(this.pairs('meta'));
   }
 
   /** Users and roles. */
   auth(): AuthData {
     const readBucket = (bucket: string): readonly Pair[] => [...this.pairs(bucket)];
-    return authDataOf({
+    return decodeAuthBuckets({
       auth: readBucket('auth'),
       authRoles: readBucket('authRoles'),
       authUsers: readBucket('authUsers'),
@@ -153,7 +153,7 @@ export class DatabaseReader implements Disposable {
     let remainingPages = this.#meta.pages;
     for (let id = stack.pop(); id !== undefined; id = stack.pop()) {
       if (remainingPages-- === 0) throw this.#damagedError('its pages form a cycle');
-      const header = this.#read(id * this.#pageSize, pageHeadSize);
+      const header = this.#read(id * this.#pageSize, pageHeaderSize);
       const length = (header.readUInt32LE(12) + 1) * this.#pageSize;
       const elements = this.#parseElements(this.#read(id * this.#pageSize, length));
       if (header.readUInt16LE(8) === pageKinds.branch) {
@@ -170,10 +170,10 @@ export class DatabaseReader implements Disposable {
     if (!isBranch && kind !== pageKinds.leaf)
       throw this.#damagedError(`a page has the unexpected type ${kind}`);
     const count = page.readUInt16LE(10);
-    if (pageHeadSize + count * elementHeadSize > page.length)
+    if (pageHeaderSize + count * elementHeaderSize > page.length)
       throw this.#damagedError('a page is truncated');
     return Array.from({ length: count }, (_, index) => {
-      const headerOffset = pageHeadSize + index * elementHeadSize;
+      const headerOffset = pageHeaderSize + index * elementHeaderSize;
       const words = [0, 4, 8, 12].map((offset) => page.readUInt32LE(headerOffset + offset));
       const [first = 0, second = 0, third = 0, fourth = 0] = words;
       const keyOffset = headerOffset + (isBranch ? first : second);
@@ -192,7 +192,7 @@ export class DatabaseReader implements Disposable {
   /** Checks both meta pages, because an interrupted write may have left one of them invalid. */
   #readLatestMeta(): Meta {
     const metas = [0, 1].flatMap((id) => {
-      const offset = id * this.#pageSize + pageHeadSize;
+      const offset = id * this.#pageSize + pageHeaderSize;
       if (offset + metaSize > this.#size) return [];
       const bytes = this.#read(offset, metaSize);
       if (!isValidMeta(bytes)) return [];

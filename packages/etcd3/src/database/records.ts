@@ -39,7 +39,7 @@ export type Progress = {
 
 const tombstone = 't'.charCodeAt(0);
 
-export function revisionPair({ sub, deleted, kv }: StoredRevision): Pair {
+export function encodeRevision({ sub, deleted, kv }: StoredRevision): Pair {
   const key = Buffer.allocUnsafe(deleted ? 18 : 17);
   writeRevision(key, kv.modRevision, sub);
   if (deleted) key[17] = tombstone;
@@ -47,7 +47,7 @@ export function revisionPair({ sub, deleted, kv }: StoredRevision): Pair {
   return { key, value: keyValue.encode(deleted ? { key: kv.key } : kv) };
 }
 
-export function revisionOf({ key, value }: Pair): StoredRevision {
+export function decodeRevision({ key, value }: Pair): StoredRevision {
   if (key.length < 17) throw new DatabaseError('E_DATABASE_DAMAGED', 'A revision has no number.');
   const deleted = key[17] === tombstone;
   const kv = keyValue.decode(value);
@@ -57,11 +57,11 @@ export function revisionOf({ key, value }: Pair): StoredRevision {
   return { sub, deleted, kv: lacksRevision ? { ...kv, modRevision: readUint64(key) } : kv };
 }
 
-export function leasePair(lease: StoredLease): Pair {
+export function encodeLease(lease: StoredLease): Pair {
   return { key: encodeUint64(lease.id), value: leaseRecord.encode(lease) };
 }
 
-export function leaseOf({ value }: Pair): StoredLease {
+export function decodeLease({ value }: Pair): StoredLease {
   return leaseRecord.decode(value);
 }
 
@@ -72,11 +72,11 @@ export type StoredMember = {
   readonly peerUrls: readonly string[];
 };
 
-export function memberPairs(members: readonly StoredMember[]): readonly Pair[] {
+export function encodeMembers(members: readonly StoredMember[]): readonly Pair[] {
   return sortByKey(
     members.map((member) => ({
       key: Buffer.from(member.id.toString(16)),
-      value: Buffer.from(memberText(member)),
+      value: Buffer.from(formatMemberJson(member)),
     })),
   );
 }
@@ -85,12 +85,12 @@ export function memberPairs(members: readonly StoredMember[]): readonly Pair[] {
  * Formats a member as JSON, as etcd does in its database and its log. The ID is spliced in because
  * it may be too large for a JavaScript number.
  */
-export function memberText({ id, name, peerUrls }: StoredMember): string {
+export function formatMemberJson({ id, name, peerUrls }: StoredMember): string {
   const attributes = JSON.stringify({ peerURLs: peerUrls, name });
   return `{"id":${id},${attributes.slice(1)}`;
 }
 
-export function progressPairs(
+export function encodeProgress(
   progress: Progress,
   members: readonly StoredMember[] = [],
 ): readonly Pair[] {
@@ -111,7 +111,7 @@ export function progressPairs(
   return sortByKey([...pairs, ...compacted]);
 }
 
-export function progressOf(pairs: Iterable<Pair>): Progress {
+export function decodeProgress(pairs: Iterable<Pair>): Progress {
   const values = new Map(Array.from(pairs, ({ key, value }) => [key.toString(), value]));
   const readNumber = (name: string): number => {
     const value = values.get(name);
@@ -130,7 +130,7 @@ export type AuthPairs = {
   readonly [bucket in 'auth' | 'authRoles' | 'authUsers']: readonly Pair[];
 };
 
-export function authPairs({ enabled, revision, users, roles }: AuthData): AuthPairs {
+export function encodeAuthBuckets({ enabled, revision, users, roles }: AuthData): AuthPairs {
   return {
     auth: [
       { key: Buffer.from('authEnabled'), value: Buffer.from([enabled ? 1 : 0]) },
@@ -145,7 +145,7 @@ export function authPairs({ enabled, revision, users, roles }: AuthData): AuthPa
   };
 }
 
-export function authDataOf({ auth, authRoles, authUsers }: AuthPairs): AuthData {
+export function decodeAuthBuckets({ auth, authRoles, authUsers }: AuthPairs): AuthData {
   const values = new Map(auth.map(({ key, value }) => [key.toString(), value]));
   const revision = values.get('authRevision');
   return {

@@ -5,9 +5,15 @@ import type { AuthData } from '@corral/mvcc';
 import type { Meta } from './layout.js';
 import { pageSize } from './layout.js';
 import type { Bucket, Page } from './pages.js';
-import { metaPage, pagesOf } from './pages.js';
+import { renderMetaPage, layOutPages } from './pages.js';
 import type { Progress, StoredLease, StoredMember, StoredRevision } from './records.js';
-import { authPairs, leasePair, memberPairs, progressPairs, revisionPair } from './records.js';
+import {
+  encodeAuthBuckets,
+  encodeLease,
+  encodeMembers,
+  encodeProgress,
+  encodeRevision,
+} from './records.js';
 
 export type DatabaseContent = {
   /** Yields the revisions in ascending order. It is called twice and must yield the same both times. */
@@ -30,7 +36,7 @@ export class DatabaseFile {
 
   constructor(content: DatabaseContent) {
     this.#buckets = buildBuckets(content);
-    this.#layout = pagesOf(this.#buckets);
+    this.#layout = layOutPages(this.#buckets);
   }
 
   /**
@@ -63,10 +69,10 @@ export class DatabaseFile {
   *chunks(): Generator<Buffer> {
     const meta = this.#getMeta();
     const hash = createHash('sha256');
-    let buffered: Buffer[] = [metaPage(0, meta), metaPage(1, meta)];
+    let buffered: Buffer[] = [renderMetaPage(0, meta), renderMetaPage(1, meta)];
     let length = 2 * pageSize;
     let pages = 2;
-    for (const page of pagesOf(this.#buckets)) {
+    for (const page of layOutPages(this.#buckets)) {
       buffered.push(page.render());
       length += page.count * pageSize;
       pages += page.count;
@@ -99,9 +105,13 @@ const noAuth = { auth: [], authRoles: [], authUsers: [] };
 /** Returns the buckets sorted by name. */
 function buildBuckets(content: DatabaseContent): readonly Bucket[] {
   const { revisions, leases, progress, auth, members = [] } = content;
-  const { auth: settings, authRoles, authUsers } = auth === undefined ? noAuth : authPairs(auth);
+  const {
+    auth: settings,
+    authRoles,
+    authUsers,
+  } = auth === undefined ? noAuth : encodeAuthBuckets(auth);
   const emptyBucket = (name: string): Bucket => ({ name, pairs: () => [] });
-  const leasePairs = leases.map(leasePair).sort((a, b) => a.key.compare(b.key));
+  const leasePairs = leases.map(encodeLease).sort((a, b) => a.key.compare(b.key));
   return [
     emptyBucket('alarm'),
     { name: 'auth', pairs: () => settings },
@@ -111,12 +121,12 @@ function buildBuckets(content: DatabaseContent): readonly Bucket[] {
     {
       name: 'key',
       *pairs() {
-        for (const revision of revisions()) yield revisionPair(revision);
+        for (const revision of revisions()) yield encodeRevision(revision);
       },
     },
     { name: 'lease', pairs: () => leasePairs },
-    { name: 'members', pairs: () => memberPairs(members) },
+    { name: 'members', pairs: () => encodeMembers(members) },
     emptyBucket('members_removed'),
-    { name: 'meta', pairs: () => progressPairs(progress, members) },
+    { name: 'meta', pairs: () => encodeProgress(progress, members) },
   ];
 }

@@ -28,7 +28,7 @@ export class JsonCursor {
   }
 
   /** Skips whitespace and returns the offset of the next character. */
-  get at(): number {
+  get offset(): number {
     for (;;) {
       const code = this.text.charCodeAt(this.#offset);
       if (code !== 32 && code !== 10 && code !== 13 && code !== 9) return this.#offset;
@@ -37,32 +37,32 @@ export class JsonCursor {
   }
 
   isAtEnd(): boolean {
-    return this.at === this.text.length;
+    return this.offset === this.text.length;
   }
 
   /** Returns the next character after any whitespace. Throws at the end of the text. */
   peek(): string {
-    return this.text[this.at] ?? failAtEof();
+    return this.text[this.offset] ?? failAtEof();
   }
 
   /** Skips one value. */
   skip(context = 'looking for beginning of value'): void {
     const first = this.peek();
-    if (first === '{') this.object(() => this.skip());
-    else if (first === '[') this.list(() => this.skip());
-    else if (first === '"') this.string();
-    else if (first === '-' || isDigit(first)) this.number();
-    else this.word(context);
+    if (first === '{') this.readObject(() => this.skip());
+    else if (first === '[') this.readArray(() => this.skip());
+    else if (first === '"') this.readString();
+    else if (first === '-' || isDigit(first)) this.readNumber();
+    else this.readLiteral(context);
   }
 
   /** Reads the object at the cursor. `onMember` must consume each value. */
-  object(onMember: (name: string, nameOffset: number) => void): void {
+  readObject(onMember: (name: string, nameOffset: number) => void): void {
     this.#enter();
     if (this.peek() !== '}') {
       for (;;) {
         if (this.peek() !== '"') this.#fail('looking for beginning of object key string');
         const nameOffset = this.#offset;
-        const name = this.string();
+        const name = this.readString();
         if (this.peek() !== ':') this.#fail('after object key');
         this.#offset++;
         onMember(name, nameOffset);
@@ -76,7 +76,7 @@ export class JsonCursor {
   }
 
   /** Reads the array at the cursor. `onElement` must consume each element. */
-  list(onElement: () => void): void {
+  readArray(onElement: () => void): void {
     this.#enter();
     if (this.peek() !== ']') {
       for (;;) {
@@ -90,7 +90,7 @@ export class JsonCursor {
     this.#leave();
   }
 
-  string(): string {
+  readString(): string {
     const start = ++this.#offset;
     this.#skipPattern(unescapedTextPattern);
     if (this.#current() === '"') return this.text.slice(start, this.#offset++);
@@ -105,7 +105,7 @@ export class JsonCursor {
   }
 
   /** Returns the number at the cursor as it is written. */
-  number(): string {
+  readNumber(): string {
     const start = this.#offset;
     if (this.#current() === '-') this.#offset++;
     if (this.text[this.#offset] === '0') this.#offset++;
@@ -123,7 +123,7 @@ export class JsonCursor {
   }
 
   /** Reads `true`, `false` or `null`. `context` completes the error message if there is none. */
-  word(context = 'looking for beginning of value'): string {
+  readLiteral(context = 'looking for beginning of value'): string {
     const literal = literals[this.peek()] ?? this.#fail(context);
     for (const letter of literal) {
       if (this.#current() !== letter)

@@ -1,11 +1,11 @@
 // Writes a large message as JSON in chunks, so that a long list of keys neither becomes one huge
 // string nor blocks the event loop.
-import { layoutOf } from '../wire/codec.js';
+import { getLayout } from '../wire/codec.js';
 import type { MessageTable } from '../wire/field.js';
 import type { MessageType, Sparse } from '../wire/message-type.js';
 import { isShort } from '../wire/parts.js';
 import { hasLists } from '../wire/size.js';
-import { answerStyle, lineStyle, memberOf, membersOf, valueOf } from './write.js';
+import { unaryStyle, streamStyle, formatMember, jsonMembers, formatValue } from './write.js';
 import type { Style } from './write.js';
 
 const chunkLength = 64 * 1024;
@@ -20,7 +20,7 @@ export function writeJsonInParts<T extends object>(
   type: MessageType<T>,
   message: Sparse<T>,
 ): Chunks | undefined {
-  return isShort(type, message) ? undefined : jsonInParts(type, message);
+  return isShort(type, message) ? undefined : jsonChunks(type, message);
 }
 
 /** Like `writeJsonInParts`, but for `writeJsonResult`. */
@@ -33,15 +33,15 @@ export function writeJsonResultInParts<T extends object>(
 
 function* resultChunks(table: MessageTable, message: object): Chunks {
   yield '{"result":';
-  yield* jsonInParts(table, message, chunkLength, lineStyle);
+  yield* jsonChunks(table, message, chunkLength, streamStyle);
   yield '}\n';
 }
 
-export function* jsonInParts(
+export function* jsonChunks(
   table: MessageTable,
   message: object,
   length = chunkLength,
-  style = answerStyle,
+  style = unaryStyle,
 ): Chunks {
   let chunk = '';
   for (const text of generateFragments(table, message, style)) {
@@ -61,13 +61,13 @@ function* generateFragments(
   const values = message as Readonly<Record<string, unknown>>;
   // The first member is preceded by the brace, and the others by a comma.
   let separator = '{';
-  for (const member of membersOf(table)) {
+  for (const member of jsonMembers(table)) {
     const { name, field, label } = member;
     const value = values[name];
     const nestedType = field.message?.();
-    const hasNestedLists = nestedType !== undefined && hasLists(layoutOf(nestedType));
+    const hasNestedLists = nestedType !== undefined && hasLists(getLayout(nestedType));
     if (nestedType === undefined || value === undefined || !(field.repeated || hasNestedLists)) {
-      const text = memberOf(member, values, style);
+      const text = formatMember(member, values, style);
       if (text === '') continue;
       yield separator + text.slice(style.comma.length);
     } else if (field.repeated) {
@@ -77,7 +77,7 @@ function* generateFragments(
       for (const [index, element] of elements.entries()) {
         if (index > 0) yield style.comma;
         if (hasNestedLists) yield* generateFragments(nestedType, element, style);
-        else yield valueOf(field, element, style);
+        else yield formatValue(field, element, style);
       }
       yield ']';
     } else {

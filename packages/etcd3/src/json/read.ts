@@ -11,7 +11,7 @@ import { protoNameOf } from '../wire/field.js';
 import { readBase64 } from './base64.js';
 import { readInteger } from './integer.js';
 import { JsonCursor, JsonError, isDigit } from './parse.js';
-import { ValueEnd } from './value-end.js';
+import { JsonValueScanner } from './value-end.js';
 
 /**
  * Decodes a complete body. As in etcd, an empty body yields a message of zero values, and anything
@@ -21,15 +21,15 @@ export function readJson<T extends object>(type: MessageType<T>, body: Uint8Arra
   const text = typeof body === 'string' ? body : Buffer.from(body).toString();
   const hasInvalidUtf8 = typeof body !== 'string' && !isUtf8(body);
   const cursor = new JsonCursor(text);
-  const start = cursor.at;
+  const start = cursor.offset;
   if (cursor.isAtEnd()) return type.blank() as T;
   try {
-    return new MessageReader(cursor, hasInvalidUtf8).message(type) as T;
+    return new MessageReader(cursor, hasInvalidUtf8).readMessage(type) as T;
   } catch (error) {
     if (!(error instanceof MismatchError)) throw error;
     // A syntax error anywhere in the value takes precedence.
     new JsonCursor(text).skip();
-    throw new JsonError(error.told(text.slice(start), start));
+    throw new JsonError(error.format(text.slice(start), start));
   }
 }
 
@@ -46,7 +46,7 @@ export type JsonMessages<T> = {
 /** Incrementally decodes a body that holds a sequence of messages. Throws `JsonError`. */
 export function readJsonMessages<T extends object>(type: MessageType<T>): JsonMessages<T> {
   const decoder = new StringDecoder('utf8');
-  const valueEnd = new ValueEnd();
+  const valueEnd = new JsonValueScanner();
   let partial = '';
   let failure: Error | undefined;
   return {
@@ -86,10 +86,10 @@ export function readJsonResult<T extends object>(
   const cursor = new JsonCursor(line);
   let result: T | undefined;
   if (cursor.peek() === '{') {
-    cursor.object((name) => {
-      const start = cursor.at;
+    cursor.readObject((name) => {
+      const start = cursor.offset;
       cursor.skip();
-      if (name === 'result') result = readJson(type, line.slice(start, cursor.at));
+      if (name === 'result') result = readJson(type, line.slice(start, cursor.offset));
     });
   }
   if (result !== undefined) return { result };
@@ -147,14 +147,14 @@ class MessageReader {
     this.#hasInvalidUtf8 = hasInvalidUtf8;
   }
 
-  message(table: MessageTable): object {
+  readMessage(table: MessageTable): object {
     const cursor = this.#cursor;
     const message = table.blank();
-    if (cursor.peek() !== '{') throw unexpectedTokenError(cursor.at);
+    if (cursor.peek() !== '{') throw unexpectedTokenError(cursor.offset);
     const fields = indexFields(table);
     const seen: boolean[] = [];
     let hasOneof = false;
-    cursor.object((jsonKey, offset) => {
+    cursor.readObject((jsonKey, offset) => {
       const fieldInfo = fields.get(jsonKey);
       if (fieldInfo === undefined) {
         this.#skipUnknown();
@@ -164,7 +164,7 @@ class MessageReader {
       if (seen[index] === true) throw new MismatchError(offset, (raw) => `duplicate field ${raw}`);
       seen[index] = true;
       if (cursor.peek() === 'n') {
-        cursor.word();
+        cursor.readLiteral();
         return;
       }
       if (field.oneof === true) {
@@ -178,24 +178,24 @@ class MessageReader {
 
   /** Skips the value of an unknown field, but still rejects invalid text in it. */
   #skipUnknown(): void {
-    const start = this.#cursor.at;
+    const start = this.#cursor.offset;
     this.#cursor.skip();
-    const skipped = this.#cursor.text.slice(start, this.#cursor.at);
+    const skipped = this.#cursor.text.slice(start, this.#cursor.offset);
     if (this.#hasInvalidUtf8 && skipped.includes('\ufffd')) throw invalidUtf8Error(start);
     if (loneSurrogateEscape.test(skipped)) throw loneSurrogateError(start);
   }
 
   #readList(fieldInfo: FieldInfo): unknown {
     const cursor = this.#cursor;
-    if (cursor.peek() !== '[') throw unexpectedTokenError(cursor.at);
+    if (cursor.peek() !== '[') throw unexpectedTokenError(cursor.offset);
     const list: unknown[] = [];
-    cursor.list(() => list.push(this.#readValue(fieldInfo)));
+    cursor.readArray(() => list.push(this.#readValue(fieldInfo)));
     return list;
   }
 
   #readValue({ field, jsonName }: FieldInfo): unknown {
-    if (field.kind === 'message') return this.message((field.message as () => MessageTable)());
-    const offset = this.#cursor.at;
+    if (field.kind === 'message') return this.readMessage((field.message as () => MessageTable)());
+    const offset = this.#cursor.offset;
     const value = this.#readScalar(field);
     if (value !== undefined) return value;
     const kind = protoKinds[field.kind];
@@ -216,7 +216,9 @@ class MessageReader {
       case 'uid':
         return this.#readInteger(0n, 2n ** 64n);
       case 'bool':
-        return 'tf'.includes(this.#cursor.peek()) ? this.#cursor.word() === 'true' : undefined;
+        return 'tf'.includes(this.#cursor.peek())
+          ? this.#cursor.readLiteral() === 'true'
+          : undefined;
       case 'bytes': {
         const text = this.#readString();
         return text === undefined ? undefined : readBase64(text);
@@ -237,8 +239,8 @@ class MessageReader {
   /** Returns undefined if the value at the cursor is not a string. */
   #readString(): string | undefined {
     if (this.#cursor.peek() !== '"') return undefined;
-    const { at: offset } = this.#cursor;
-    const text = this.#cursor.string();
+    const { offset } = this.#cursor;
+    const text = this.#cursor.readString();
     if (this.#hasInvalidUtf8 && text.includes('\ufffd')) throw invalidUtf8Error(offset);
     if (loneSurrogate.test(text)) throw loneSurrogateError(offset);
     return text;
@@ -247,7 +249,7 @@ class MessageReader {
   #readInteger(min: bigint, limit: bigint): bigint | undefined {
     const first = this.#cursor.peek();
     const isNumber = first === '-' || isDigit(first);
-    const digits = isNumber ? this.#cursor.number() : this.#readString();
+    const digits = isNumber ? this.#cursor.readNumber() : this.#readString();
     const value = digits === undefined ? undefined : readInteger(digits);
     return value === undefined || value < min || value >= limit ? undefined : value;
   }
@@ -295,7 +297,7 @@ class MismatchError extends Error {
    * Formats the error for `text`, which begins at offset `start`. The non-breaking space after
    * "proto:" matches etcd's build.
    */
-  told(text: string, start: number): string {
+  format(text: string, start: number): string {
     const lines = text.slice(0, this.#offset - start).split('\n');
     const position = `(line ${lines.length}:${Array.from(lines.at(-1) ?? '').length + 1})`;
     const rest = text.slice(this.#offset - start);
@@ -309,7 +311,7 @@ function firstToken(text: string): string {
   if (/^[[{]/.test(text)) return text.slice(0, 1);
   const cursor = new JsonCursor(text);
   cursor.skip();
-  return text.slice(0, cursor.at).trimEnd();
+  return text.slice(0, cursor.offset).trimEnd();
 }
 
 function unexpectedTokenError(offset: number): MismatchError {

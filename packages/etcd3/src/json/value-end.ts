@@ -3,7 +3,7 @@
 const quote = 34;
 const backslash = 92;
 
-export class ValueEnd {
+export class JsonValueScanner {
   #depth = 0;
   #inString = false;
   #escaped = false;

@@ -8,12 +8,12 @@ import { protoNameOf } from '../wire/field.js';
 import { writeBase64 } from './base64.js';
 
 /** How commas and strings are written. */
-export type Style = { readonly comma: string; readonly quoted: (text: string) => string };
+export type Style = { readonly comma: string; readonly quote: (text: string) => string };
 
-export const answerStyle: Style = { comma: ', ', quoted: (text) => JSON.stringify(text) };
-export const lineStyle: Style = {
+export const unaryStyle: Style = { comma: ', ', quote: (text) => JSON.stringify(text) };
+export const streamStyle: Style = {
   comma: ',',
-  quoted: (text) =>
+  quote: (text) =>
     JSON.stringify(text).replace(
       /[<>&\u2028\u2029]/g,
       (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
@@ -21,7 +21,7 @@ export const lineStyle: Style = {
 };
 
 export function writeJson<T extends object>(type: MessageType<T>, message: Sparse<T>): string {
-  return formatObject(type, message, answerStyle);
+  return formatObject(type, message, unaryStyle);
 }
 
 /** Encodes one message of a stream, including its newline. */
@@ -29,20 +29,20 @@ export function writeJsonResult<T extends object>(
   type: MessageType<T>,
   message: Sparse<T>,
 ): string {
-  return `{"result":${formatObject(type, message, lineStyle)}}\n`;
+  return `{"result":${formatObject(type, message, streamStyle)}}\n`;
 }
 
 /** Encodes the body of an error response. `httpStatusOf` gives its status. */
 export function writeJsonFailure(failure: Failure): string {
-  return formatFailure(failure, answerStyle);
+  return formatFailure(failure, unaryStyle);
 }
 
 /** Encodes the last line of a failed stream, which may be its only line. */
 export function writeJsonStreamFailure(failure: Failure): string {
-  return `{"error":${formatFailure(failure, lineStyle)}}\n`;
+  return `{"error":${formatFailure(failure, streamStyle)}}\n`;
 }
 
-function formatFailure({ code, message }: Failure, { comma, quoted: quote }: Style): string {
+function formatFailure({ code, message }: Failure, { comma, quote }: Style): string {
   return `{"code":${code}${comma}"message":${quote(message)}}`;
 }
 
@@ -72,7 +72,7 @@ export function httpStatusOf(code: number): { readonly status: number; readonly 
 export type JsonMember = { readonly name: string; readonly field: Field; readonly label: string };
 const jsonMembersCache = new WeakMap<MessageTable, readonly JsonMember[]>();
 
-export function membersOf(table: MessageTable): readonly JsonMember[] {
+export function jsonMembers(table: MessageTable): readonly JsonMember[] {
   let members = jsonMembersCache.get(table);
   if (members === undefined) {
     members = Object.entries(table.fields).map(([name, field]) => {
@@ -86,12 +86,12 @@ export function membersOf(table: MessageTable): readonly JsonMember[] {
 function formatObject(table: MessageTable, message: object, style: Style): string {
   const values = message as Readonly<Record<string, unknown>>;
   let json = '';
-  for (const member of membersOf(table)) json += memberOf(member, values, style);
+  for (const member of jsonMembers(table)) json += formatMember(member, values, style);
   return `{${json.slice(style.comma.length)}}`;
 }
 
 /** Formats a field with a leading comma. Returns '' if the field is omitted. */
-export function memberOf(
+export function formatMember(
   { name, field, label }: JsonMember,
   values: Readonly<Record<string, unknown>>,
   style: Style,
@@ -101,18 +101,18 @@ export function memberOf(
   if (field.repeated) {
     const elements = value as readonly unknown[];
     if (elements.length === 0) return '';
-    const formatted = elements.map((element) => valueOf(field, element, style));
+    const formatted = elements.map((element) => formatValue(field, element, style));
     return `${comma}${label}[${formatted.join(comma)}]`;
   }
   const isSent = field.target === undefined ? value !== field.zero : isTarget(field, values);
-  return isSent ? `${comma}${label}${valueOf(field, value, style)}` : '';
+  return isSent ? `${comma}${label}${formatValue(field, value, style)}` : '';
 }
 
 function isTarget(field: Field, compare: Readonly<Record<string, unknown>>): boolean {
   return field.target === (compare['target'] ?? 0);
 }
 
-export function valueOf(field: Field, value: unknown, style: Style): string {
+export function formatValue(field: Field, value: unknown, style: Style): string {
   switch (field.kind) {
     case 'int':
     case 'uint':
@@ -126,7 +126,7 @@ export function valueOf(field: Field, value: unknown, style: Style): string {
     case 'bytes':
       return `"${writeBase64(value as string)}"`;
     case 'text':
-      return style.quoted(value as string);
+      return style.quote(value as string);
     case 'enum': {
       const name = field.names?.[value as number];
       return name === undefined ? String(value) : `"${name}"`;

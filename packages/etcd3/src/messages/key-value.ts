@@ -15,7 +15,7 @@ import { MessageType } from '../wire/message-type.js';
 import {
   bool,
   bytes,
-  choice,
+  oneofMessage,
   enumerated,
   id,
   inner,
@@ -150,10 +150,10 @@ export const compare = new MessageType<Compare>(
 export const requestOp: MessageType<RequestOp> = new MessageType<RequestOp>(
   'RequestOp',
   {
-    requestRange: choice(1, () => rangeRequest),
-    requestPut: choice(2, () => putRequest),
-    requestDeleteRange: choice(3, () => deleteRangeRequest),
-    requestTxn: choice(4, () => txnRequest),
+    requestRange: oneofMessage(1, () => rangeRequest),
+    requestPut: oneofMessage(2, () => putRequest),
+    requestDeleteRange: oneofMessage(3, () => deleteRangeRequest),
+    requestTxn: oneofMessage(4, () => txnRequest),
   },
   () => ({
     requestRange: undefined,
@@ -183,10 +183,10 @@ export type TxnResponse = {
 };
 
 export const responseOp: MessageType<ResponseOp> = new MessageType<ResponseOp>('ResponseOp', {
-  responseRange: choice(1, () => rangeResponse),
-  responsePut: choice(2, () => putResponse),
-  responseDeleteRange: choice(3, () => deleteRangeResponse),
-  responseTxn: choice(4, () => txnResponse),
+  responseRange: oneofMessage(1, () => rangeResponse),
+  responsePut: oneofMessage(2, () => putResponse),
+  responseDeleteRange: oneofMessage(3, () => deleteRangeResponse),
+  responseTxn: oneofMessage(4, () => txnResponse),
 });
 
 export const txnResponse: MessageType<TxnResponse> = new MessageType<TxnResponse>('TxnResponse', {

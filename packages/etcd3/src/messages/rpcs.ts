@@ -260,7 +260,7 @@ export const rpcs = {
 export type RpcName = keyof typeof rpcs;
 
 /** Maps each JSON gateway path to its call. */
-export const rpcOfGatewayPath: ReadonlyMap<string, RpcName> = new Map(
+export const rpcsByGatewayPath: ReadonlyMap<string, RpcName> = new Map(
   (Object.keys(rpcs) as RpcName[]).flatMap((name) =>
     rpcs[name].gatewayPaths.map((path) => [path, name] as const),
   ),

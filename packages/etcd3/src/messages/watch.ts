@@ -1,7 +1,7 @@
 // The messages of the Watch service.
 import type { Empty, MessageOf } from '../wire/message-type.js';
 import { MessageType } from '../wire/message-type.js';
-import { bool, bytes, choice, enumerated, inner, int, list, text } from '../wire/field.js';
+import { bool, bytes, oneofMessage, enumerated, inner, int, list, text } from '../wire/field.js';
 import { header } from './header.js';
 import { event } from './key-value.js';
 
@@ -22,9 +22,9 @@ const watchProgressRequest = new MessageType<Empty>('WatchProgressRequest', {});
 
 /** At most one field is set. An empty request does nothing. */
 export const watchRequest = new MessageType('WatchRequest', {
-  createRequest: choice(1, () => watchCreateRequest),
-  cancelRequest: choice(2, () => watchCancelRequest),
-  progressRequest: choice(3, () => watchProgressRequest),
+  createRequest: oneofMessage(1, () => watchCreateRequest),
+  cancelRequest: oneofMessage(2, () => watchCancelRequest),
+  progressRequest: oneofMessage(3, () => watchProgressRequest),
 });
 export type WatchRequest = MessageOf<typeof watchRequest>;
 

@@ -33,9 +33,9 @@ export type Slot = {
   /** The layout of a nested message. */
   readonly inner?: Layout;
   /** True for a nested message whose repeated occurrences on the wire are merged. */
-  readonly joins: boolean;
+  readonly isMerged: boolean;
   /** The other fields of the same oneof, which are cleared when this one is decoded. */
-  readonly rivals: readonly Slot[];
+  readonly oneofSiblings: readonly Slot[];
 };
 
 export type Layout = {
@@ -46,8 +46,8 @@ export type Layout = {
 
 const layouts = new WeakMap<MessageTable, Layout>();
 
-export function codecOf(table: MessageTable): Codec {
-  const layout = layoutOf(table);
+export function createCodec(table: MessageTable): Codec {
+  const layout = getLayout(table);
   return {
     decode: (bytes) => {
       const message = table.blank();
@@ -62,7 +62,7 @@ export function codecOf(table: MessageTable): Codec {
   };
 }
 
-export function layoutOf(table: MessageTable): Layout {
+export function getLayout(table: MessageTable): Layout {
   const cached = layouts.get(table);
   if (cached !== undefined) return cached;
   const slots: Slot[] = [];
@@ -75,19 +75,11 @@ export function layoutOf(table: MessageTable): Layout {
     const oneofSiblings: Slot[] = [];
     const tag = field.number * 8 + wireType;
     const isMerged = field.kind === 'message' && field.oneof !== true;
-    const slot = {
-      name,
-      field,
-      tag,
-      wireType,
-      joins: isMerged,
-      rivals: oneofSiblings,
-      ...valueCodec(field),
-    };
+    const slot = { name, field, tag, wireType, isMerged, oneofSiblings, ...valueCodec(field) };
     if (field.oneof === true) {
       for (const other of slots.filter((candidate) => candidate.field.oneof === true)) {
         oneofSiblings.push(other);
-        (other.rivals as Slot[]).push(slot);
+        (other.oneofSiblings as Slot[]).push(slot);
       }
     }
     slots.push(slot);
@@ -126,13 +118,13 @@ function valueCodec(field: Field): Pick<Slot, 'read' | 'write' | 'inner'> {
 
 function messageCodec(field: Field): Pick<Slot, 'read' | 'write' | 'inner'> {
   if (field.message === undefined) throw new Error(`Field ${field.number} has no message type.`);
-  const layout = layoutOf(field.message());
+  const layout = getLayout(field.message());
   return {
     inner: layout,
     read: (reader, existing) => {
       const length = reader.length();
       const outerEnd = reader.end;
-      reader.end = reader.at + length;
+      reader.end = reader.offset + length;
       if (++reader.depth > depthMax) throw new WireError('exceeded maximum recursion depth');
       // As protobuf requires, a second occurrence is merged into the first.
       const message = (existing as Fields | undefined) ?? layout.table.blank();
@@ -150,15 +142,15 @@ function messageCodec(field: Field): Pick<Slot, 'read' | 'write' | 'inner'> {
 }
 
 function decodeInto(layout: Layout, reader: WireReader, message: Fields): void {
-  while (reader.at < reader.end) {
-    const start = reader.at;
+  while (reader.offset < reader.end) {
+    const start = reader.offset;
     const tag = reader.tag();
     const wireType = tag & 7;
     const number = Math.floor(tag / 8) | 0;
     const slot = layout.byNumber[number];
     if (slot === undefined || wireType === 4) {
       if (wireType === 4 || number <= 0) {
-        reader.at = start;
+        reader.offset = start;
         throw illegalTagError(layout, number, reader.uid());
       }
       reader.skip(wireType);
@@ -166,10 +158,10 @@ function decodeInto(layout: Layout, reader: WireReader, message: Fields): void {
       readElements(slot, reader, wireType, message);
     } else {
       if (wireType !== slot.wireType) throw wrongWireTypeError(slot, wireType);
-      if (slot.rivals.length > 0) {
-        for (const sibling of slot.rivals) message[sibling.name] = sibling.field.zero;
+      if (slot.oneofSiblings.length > 0) {
+        for (const sibling of slot.oneofSiblings) message[sibling.name] = sibling.field.zero;
       }
-      message[slot.name] = slot.read(reader, slot.joins ? message[slot.name] : undefined);
+      message[slot.name] = slot.read(reader, slot.isMerged ? message[slot.name] : undefined);
     }
   }
 }
@@ -182,8 +174,8 @@ function readElements(slot: Slot, reader: WireReader, wireType: number, message:
   if (wireType === slot.wireType) {
     elements.push(slot.read(reader, undefined));
   } else if (wireType === 2) {
-    const end = reader.length() + reader.at;
-    while (reader.at < end) elements.push(slot.read(reader, undefined));
+    const end = reader.length() + reader.offset;
+    while (reader.offset < end) elements.push(slot.read(reader, undefined));
   } else {
     throw wrongWireTypeError(slot, wireType);
   }
@@ -202,7 +194,7 @@ function wrongWireTypeError(slot: Slot, wireType: number): WireError {
 }
 
 /** Returns the value of a non-repeated field, or undefined if it is omitted on the wire. */
-export function sentValue({ name, field }: Slot, message: Fields): unknown {
+export function wireValue({ name, field }: Slot, message: Fields): unknown {
   const value = message[name];
   if (field.target === undefined) return value === field.zero ? undefined : value;
   return field.target === (message['target'] ?? 0) ? (value ?? field.zero) : undefined;
@@ -222,7 +214,7 @@ export function writeFields(
       writeElements(slot, elements, 0, elements.length);
       continue;
     }
-    const value = sentValue(slot, message);
+    const value = wireValue(slot, message);
     if (value === undefined) continue;
     slot.write(value);
     writer.int(slot.tag);

@@ -91,7 +91,7 @@ export function inner<T>(number: number, message: () => TableOf<T>): Field<T | u
 }
 
 /** A nested message that belongs to a oneof. */
-export function choice<T>(number: number, message: () => TableOf<T>): Field<T | undefined> {
+export function oneofMessage<T>(number: number, message: () => TableOf<T>): Field<T | undefined> {
   return { ...inner(number, message), oneof: true };
 }
 

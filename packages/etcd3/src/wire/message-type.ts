@@ -1,9 +1,9 @@
 // A message type of etcd's API: its field table, and the protobuf codec derived from it.
 import type { Codec } from './codec.js';
-import { codecOf } from './codec.js';
+import { createCodec } from './codec.js';
 import type { Field, MessageTable } from './field.js';
 import type { LongMessage } from './parts.js';
-import { inParts, isShort } from './parts.js';
+import { encodeInParts, isShort } from './parts.js';
 
 /** A message to encode, in which absent fields default to zero. */
 export type Sparse<T> = T extends readonly (infer E)[]
@@ -44,11 +44,11 @@ export class MessageType<T extends object> implements MessageTable {
 
   /** Decodes a message, with absent fields set to zero. Throws `WireError`. */
   decode(bytes: Uint8Array): T {
-    return (this.#codec ??= codecOf(this)).decode(bytes) as T;
+    return (this.#codec ??= createCodec(this)).decode(bytes) as T;
   }
 
   encode(value: Sparse<T>): Buffer {
-    return (this.#codec ??= codecOf(this)).encode(value);
+    return (this.#codec ??= createCodec(this)).encode(value);
   }
 
   /**
@@ -57,6 +57,6 @@ export class MessageType<T extends object> implements MessageTable {
    * is small enough for `encode`.
    */
   encodeInParts(value: Sparse<T>): Generator<undefined, LongMessage, undefined> | undefined {
-    return isShort(this, value) ? undefined : inParts(this, value);
+    return isShort(this, value) ? undefined : encodeInParts(this, value);
   }
 }

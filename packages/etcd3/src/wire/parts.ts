@@ -2,9 +2,9 @@
 // first. That yields a list of parts of about 64 KiB, each of which is encoded only on demand. A
 // list of a million keys therefore needs little extra memory, and does not block the event loop.
 import type { Fields, Layout, Slot } from './codec.js';
-import { layoutOf, sentValue, writeElements, writeFields, writer } from './codec.js';
+import { getLayout, wireValue, writeElements, writeFields, writer } from './codec.js';
 import type { MessageTable } from './field.js';
-import { hasLists, openSlotsOf, sizeOfFields, sizeOfValue, withLength } from './size.js';
+import { hasLists, getListSlots, sizeOfFields, sizeOfValue, sizeWithPrefix } from './size.js';
 import { lengthOfInt } from './writer.js';
 
 /** A message that is encoded on demand. */
@@ -35,7 +35,7 @@ const elementsPerStep = 10_000;
 
 /** Whether the message is small enough to encode in one go. */
 export function isShort(table: MessageTable, message: object): boolean {
-  const layout = layoutOf(table);
+  const layout = getLayout(table);
   return (
     countElements(layout, message as Fields) <= shortElementsMax ||
     remainingBudget(layout, message as Fields, shortBytesMax) >= 0
@@ -43,14 +43,14 @@ export function isShort(table: MessageTable, message: object): boolean {
 }
 
 /** Yields while it measures. The message must not change until its last part has been read. */
-export function* inParts(
+export function* encodeInParts(
   table: MessageTable,
   message: object,
   partBytes = defaultPartBytes,
 ): Generator<undefined, LongMessage, undefined> {
   const parts: Part[] = [];
-  const length = yield* new PartPlanner(partBytes).fields(
-    layoutOf(table),
+  const length = yield* new PartPlanner(partBytes).measureFields(
+    getLayout(table),
     message as Fields,
     parts,
   );
@@ -75,7 +75,7 @@ export function* inParts(
 /** Counts the elements of all lists, and stops early once there are more than `shortElementsMax`. */
 function countElements(layout: Layout, message: Fields): number {
   let count = 0;
-  for (const { name, field, inner } of openSlotsOf(layout)) {
+  for (const { name, field, inner } of getListSlots(layout)) {
     const value = message[name];
     if (value === undefined) continue;
     const elements = field.repeated ? (value as readonly unknown[]) : [value];
@@ -89,14 +89,14 @@ function countElements(layout: Layout, message: Fields): number {
 
 /** Subtracts the message's approximate size from `budget`, and returns early once the result is negative. */
 function remainingBudget(layout: Layout, message: Fields, budget: number): number {
-  const listSlots = openSlotsOf(layout);
+  const listSlots = getListSlots(layout);
   for (const [index, slot] of layout.slots.entries()) {
     const { inner } = slot;
     if (inner === undefined || !listSlots.includes(slot)) {
       budget -= sizeOfFields(layout, message, index, index + 1);
       continue;
     }
-    const value = slot.field.repeated ? message[slot.name] : sentValue(slot, message);
+    const value = slot.field.repeated ? message[slot.name] : wireValue(slot, message);
     if (value === undefined) continue;
     const hasNestedLists = hasLists(inner);
     for (const element of slot.field.repeated ? (value as readonly Fields[]) : [value as Fields]) {
@@ -118,7 +118,11 @@ class PartPlanner {
   }
 
   /** Returns the size of the message's fields, and appends their parts to `parts`. */
-  *fields(layout: Layout, message: Fields, parts: Part[]): Generator<undefined, number, undefined> {
+  *measureFields(
+    layout: Layout,
+    message: Fields,
+    parts: Part[],
+  ): Generator<undefined, number, undefined> {
     let total = 0;
     let start = 0;
     const addFieldsUntil = (end: number): void => {
@@ -127,11 +131,11 @@ class PartPlanner {
       total += size;
       start = end + 1;
     };
-    for (const slot of openSlotsOf(layout)) {
+    for (const slot of getListSlots(layout)) {
       // Repeated numbers are packed under one length prefix, so they cannot be split.
       if (slot.wireType !== 2) continue;
       addFieldsUntil(layout.slots.indexOf(slot));
-      const value = slot.field.repeated ? message[slot.name] : sentValue(slot, message);
+      const value = slot.field.repeated ? message[slot.name] : wireValue(slot, message);
       if (value === undefined) continue;
       const elements = slot.field.repeated ? (value as readonly unknown[]) : [value];
       total += yield* this.#measureList(slot, elements, parts);
@@ -164,16 +168,16 @@ class PartPlanner {
         size += tagSize + sizeOfValue(slot, element);
       } else {
         const nestedParts: Part[] = [];
-        const innerSize = yield* this.fields(inner, element as Fields, nestedParts);
+        const innerSize = yield* this.measureFields(inner, element as Fields, nestedParts);
         if (innerSize >= this.#partBytes) {
           addElementsUntil(index);
           parts.push(nestedHeaderPart(slot, innerSize));
           for (const part of nestedParts) parts.push(part);
-          total += tagSize + withLength(innerSize);
+          total += tagSize + sizeWithPrefix(innerSize);
           start = index + 1;
           continue;
         }
-        size += tagSize + withLength(innerSize);
+        size += tagSize + sizeWithPrefix(innerSize);
       }
       if (size >= this.#partBytes) addElementsUntil(index + 1);
     }

@@ -23,7 +23,7 @@ const int32Halves = new Int32Array(int64Scratch.buffer);
 
 export class WireReader {
   readonly bytes: Buffer;
-  at = 0;
+  offset = 0;
   /** The end offset of the current message, which may be nested. */
   end: number;
   depth = 0;
@@ -40,9 +40,9 @@ export class WireReader {
 
   /** Reads a tag: the field number, truncated to 32 bits as in Go, times eight plus the wire type. */
   tag(): number {
-    const first = this.at < this.end ? (this.bytes[this.at] as number) : 128;
+    const first = this.offset < this.end ? (this.bytes[this.offset] as number) : 128;
     if (first < 128) {
-      this.at++;
+      this.offset++;
       return first;
     }
     this.#varint();
@@ -50,9 +50,9 @@ export class WireReader {
   }
 
   int(): number {
-    const first = this.at < this.end ? (this.bytes[this.at] as number) : 128;
+    const first = this.offset < this.end ? (this.bytes[this.offset] as number) : 128;
     if (first < 128) {
-      this.at++;
+      this.offset++;
       return first;
     }
     this.#varint();
@@ -97,21 +97,21 @@ export class WireReader {
   latin1(): string {
     const length = this.length();
     if (length === 0) return '';
-    this.at += length;
-    return (this.bytes as FastBuffer).latin1Slice(this.at - length, this.at);
+    this.offset += length;
+    return (this.bytes as FastBuffer).latin1Slice(this.offset - length, this.offset);
   }
 
   utf8(): string {
     const length = this.length();
-    this.at += length;
-    return this.bytes.toString('utf8', this.at - length, this.at);
+    this.offset += length;
+    return this.bytes.toString('utf8', this.offset - length, this.offset);
   }
 
   /** Reads a length prefix, and checks that the data fits in the current message. */
   length(): number {
     const length = this.int();
     if (length < 0) throw new WireError('proto: negative length found during unmarshaling');
-    if (this.at + length > this.end) throw new WireError('unexpected EOF');
+    if (this.offset + length > this.end) throw new WireError('unexpected EOF');
     return length;
   }
 
@@ -131,8 +131,8 @@ export class WireReader {
   }
 
   #advance(length: number): void {
-    this.at += length;
-    if (this.at > this.end) throw new WireError('unexpected EOF');
+    this.offset += length;
+    if (this.offset > this.end) throw new WireError('unexpected EOF');
   }
 
   #varint(): void {
@@ -140,8 +140,8 @@ export class WireReader {
     let high = 0;
     for (let shift = 0; ; shift += 7) {
       if (shift > 63) throw new WireError('proto: integer overflow');
-      if (this.at >= this.end) throw new WireError('unexpected EOF');
-      const byte = this.bytes[this.at++] as number;
+      if (this.offset >= this.end) throw new WireError('unexpected EOF');
+      const byte = this.bytes[this.offset++] as number;
       if (shift < 28) low |= (byte & 127) << shift;
       else if (shift > 28) high |= (byte & 127) << (shift - 32);
       else {
@@ -159,15 +159,15 @@ export class WireReader {
  * Returns the length-delimited fields (strings, bytes and nested messages) of any message by field
  * number, without copying. Throws `WireError`.
  */
-export function partsOf(message: Uint8Array): ReadonlyMap<number, Buffer> {
+export function readDelimitedFields(message: Uint8Array): ReadonlyMap<number, Buffer> {
   const reader = new WireReader(message);
   const fields = new Map<number, Buffer>();
-  while (reader.at < reader.end) {
+  while (reader.offset < reader.end) {
     const tag = reader.tag();
     if ((tag & 7) === 2) {
       const length = reader.length();
-      fields.set(Math.floor(tag / 8), reader.bytes.subarray(reader.at, reader.at + length));
-      reader.at += length;
+      fields.set(Math.floor(tag / 8), reader.bytes.subarray(reader.offset, reader.offset + length));
+      reader.offset += length;
     } else {
       reader.skip(tag & 7);
     }

@@ -1,12 +1,12 @@
 // Computes the encoded size of a message without encoding it.
 import type { Fields, Layout, Slot } from './codec.js';
-import { sentValue } from './codec.js';
+import { wireValue } from './codec.js';
 import { lengthOfId, lengthOfInt } from './writer.js';
 
 const listSlotsCache = new WeakMap<Layout, readonly Slot[]>();
 
 /** Returns the slots that are repeated or contain a repeated field at any depth. */
-export function openSlotsOf(layout: Layout): readonly Slot[] {
+export function getListSlots(layout: Layout): readonly Slot[] {
   const cached = listSlotsCache.get(layout);
   if (cached !== undefined) return cached;
   const listSlots: Slot[] = [];
@@ -20,7 +20,7 @@ export function openSlotsOf(layout: Layout): readonly Slot[] {
 }
 
 export function hasLists(layout: Layout): boolean {
-  return openSlotsOf(layout).length > 0;
+  return getListSlots(layout).length > 0;
 }
 
 /** The size of the slots from `start` to `end`. */
@@ -36,7 +36,7 @@ export function sizeOfFields(
     if (slot.field.repeated) {
       size += sizeOfList(slot, (message[slot.name] ?? []) as readonly unknown[]);
     } else {
-      const value = sentValue(slot, message);
+      const value = wireValue(slot, message);
       if (value !== undefined) size += lengthOfInt(slot.tag) + sizeOfValue(slot, value);
     }
   }
@@ -64,15 +64,15 @@ export function sizeOfValue({ field, inner }: Slot, value: unknown): number {
     case 'bool':
       return 1;
     case 'bytes':
-      return withLength((value as string).length);
+      return sizeWithPrefix((value as string).length);
     case 'text':
-      return withLength(Buffer.byteLength(value as string));
+      return sizeWithPrefix(Buffer.byteLength(value as string));
     case 'message':
-      return withLength(sizeOfFields(inner as Layout, value as Fields));
+      return sizeWithPrefix(sizeOfFields(inner as Layout, value as Fields));
   }
 }
 
 /** Adds the size of a length prefix to `size`. */
-export function withLength(size: number): number {
+export function sizeWithPrefix(size: number): number {
   return lengthOfInt(size) + size;
 }

@@ -5,7 +5,7 @@ import type { Field, MessageTable } from '../../src/wire/field.js';
 type Message = Record<string, unknown>;
 
 /** `depth` limits the nesting of messages. */
-export function messageOf(table: MessageTable, depth = 4): fc.Arbitrary<Message> {
+export function arbitraryMessage(table: MessageTable, depth = 4): fc.Arbitrary<Message> {
   const entries = Object.entries(table.fields);
   const oneofNames = entries.filter(([, field]) => field.oneof === true).map(([name]) => name);
   const values = Object.fromEntries(
@@ -53,6 +53,6 @@ function arbitraryValue(field: Field, depth: number): fc.Arbitrary<unknown> {
     case 'message':
       return depth === 0
         ? fc.constant(undefined)
-        : fc.option(messageOf(field.message!(), depth - 1), { nil: undefined });
+        : fc.option(arbitraryMessage(field.message!(), depth - 1), { nil: undefined });
   }
 }

@@ -20,7 +20,7 @@ const env = {
 };
 
 /** Undefined if a real etcd and etcdctl are installed. */
-export const noEtcd = ['etcd --version', 'etcdctl version']
+export const etcdMissingReason = ['etcd --version', 'etcdctl version']
   .filter((command) => spawnSync(command, { shell: true, env }).status !== 0)
   .map((command) => `no program "${command.split(' ')[0] ?? ''}" is installed`)[0];
 

@@ -1,11 +1,11 @@
 // The interface of backends, which carry packets between nodes. Each is a pure function from leases
 // to the desired kernel state.
-import type { BackendNote, Lease } from '../lease.js';
+import type { BackendInfo, Lease } from '../lease.js';
 import type { Subnet } from '../subnet.js';
-import type { Device, Wiring } from './wiring.js';
+import type { Device, DesiredState } from './wiring.js';
 
 /** The interface and addresses through which other nodes reach this one. */
-export type Reach = {
+export type ExternalInterface = {
   readonly publicIp: string;
   /** The name of the interface, followed by its address and its MTU. */
   readonly iface: string;
@@ -17,10 +17,10 @@ export type Reach = {
 
 export type Backend = {
   /** The backend data to publish in the lease. Undefined for alloc, which forwards no packets. */
-  readonly note: BackendNote | undefined;
+  readonly info: BackendInfo | undefined;
   /** The MTU for containers. */
   readonly mtu: number;
   readonly device?: Device;
   /** `otherLeases` are the leases of other nodes that use this backend. */
-  readonly wiring: (localSubnet: Subnet, otherLeases: readonly Lease[]) => Wiring;
+  readonly desiredState: (localSubnet: Subnet, otherLeases: readonly Lease[]) => DesiredState;
 };

@@ -2,11 +2,11 @@
 // 0.6, backend/hostgw).
 import { FlannelError } from '../errors.js';
 import { formatSubnet } from '../subnet.js';
-import type { Backend, Reach } from './backend.js';
+import type { Backend, ExternalInterface } from './backend.js';
 import { routeEntry } from './present.js';
 
 /** Throws `FlannelError` E_BACKEND if other nodes cannot use this node as a gateway. */
-export function hostGw({ publicIp, address, iface, mtu }: Reach): Backend {
+export function hostGw({ publicIp, address, iface, mtu }: ExternalInterface): Backend {
   if (publicIp !== address) {
     throw new FlannelError(
       'E_BACKEND',
@@ -15,9 +15,9 @@ export function hostGw({ publicIp, address, iface, mtu }: Reach): Backend {
     );
   }
   return {
-    note: { type: 'host-gw' },
+    info: { type: 'host-gw' },
     mtu,
-    wiring: (_localSubnet, otherLeases) => ({
+    desiredState: (_localSubnet, otherLeases) => ({
       entries: otherLeases.flatMap(({ subnet, holder }) =>
         holder === undefined ? [] : [routeEntry(formatSubnet(subnet), holder.publicIp, iface)],
       ),

@@ -1,40 +1,47 @@
 // Applies a backend's desired state to the kernel. Commands are batched, so only a few processes
 // are spawned.
 import { FlannelError } from '../errors.js';
-import { planDevices, planWiring } from './plan.js';
-import { questions, readPresent } from './present.js';
-import type { Present } from './present.js';
-import type { Run } from './run.js';
-import type { Device, Wiring } from './wiring.js';
+import { planDevices, planChanges } from './plan.js';
+import { stateQueries, parseKernelState } from './present.js';
+import type { KernelState } from './present.js';
+import type { ProgramRunner } from './run.js';
+import type { Device, DesiredState } from './wiring.js';
 
 /**
  * Changes only what differs. If commands fail, the others still run, and a `FlannelError` E_PROGRAM
  * then lists the failures.
  */
-export async function wire(run: Run, getDesired: () => Wiring): Promise<void> {
-  const current = await look(run);
-  const { ip, bridge } = planWiring(getDesired(), current);
+export async function syncKernel(
+  run: ProgramRunner,
+  getDesired: () => DesiredState,
+): Promise<void> {
+  const current = await readKernelState(run);
+  const { ip, bridge } = planChanges(getDesired(), current);
   const failures = [await runBatch(run, 'ip', ip), await runBatch(run, 'bridge', bridge)].flat();
   if (failures.length > 0) throw new FlannelError('E_PROGRAM', failures.join('; '));
 }
 
 /** Creates or updates only the device, and leaves its entries unchanged. */
-export async function wireDevice(run: Run, device: Device, { devices }: Present): Promise<void> {
+export async function ensureDevice(
+  run: ProgramRunner,
+  device: Device,
+  { devices }: KernelState,
+): Promise<void> {
   const { commands } = planDevices(device, devices);
   const failures = await runBatch(run, 'ip', commands);
   if (failures.length > 0) throw new FlannelError('E_PROGRAM', failures.join('; '));
 }
 
-export async function look(run: Run): Promise<Present> {
-  const ipOutput = await run(['ip', '-json', '-details', '-batch', '-'], questions);
-  const current = readPresent(ipOutput, '');
-  if (!current.devices.some(({ isOwn }) => isOwn)) return current;
-  return readPresent(ipOutput, await run(['bridge', '-json', 'fdb', 'show']));
+export async function readKernelState(run: ProgramRunner): Promise<KernelState> {
+  const ipOutput = await run(['ip', '-json', '-details', '-batch', '-'], stateQueries);
+  const current = parseKernelState(ipOutput, '');
+  if (!current.devices.some(({ isManaged }) => isManaged)) return current;
+  return parseKernelState(ipOutput, await run(['bridge', '-json', 'fdb', 'show']));
 }
 
 /** Runs the commands and returns a message for each one that failed. */
 async function runBatch(
-  run: Run,
+  run: ProgramRunner,
   program: 'ip' | 'bridge',
   commands: readonly string[],
 ): Promise<readonly string[]> {

@@ -2,26 +2,26 @@
 import { errorMessage } from '@corral/kit';
 import { FlannelError } from '../errors.js';
 import type { NetworkConfig } from '../network-config.js';
-import type { Backend, Reach } from './backend.js';
+import type { Backend, ExternalInterface } from './backend.js';
 import { hostGw } from './host-gw.js';
-import { look, wireDevice } from './kernel.js';
-import type { Run } from './run.js';
+import { readKernelState, ensureDevice } from './kernel.js';
+import type { ProgramRunner } from './run.js';
 import { vxlan } from './vxlan.js';
-import { noWiring } from './wiring.js';
+import { emptyState } from './wiring.js';
 
 const supportedBackends = '"host-gw", "vxlan" and "alloc", which does not forward packets';
 
 /** Throws a `FlannelError` with the reason and a remedy if the backend cannot be used. */
 export async function openBackend(
   config: NetworkConfig,
-  external: Reach,
-  run: Run,
+  external: ExternalInterface,
+  run: ProgramRunner,
 ): Promise<Backend> {
   switch (config.backendType) {
     case 'alloc':
-      return { note: undefined, mtu: external.mtu, wiring: () => noWiring };
+      return { info: undefined, mtu: external.mtu, desiredState: () => emptyState };
     case 'host-gw':
-      await look(run);
+      await readKernelState(run);
       return hostGw(external);
     case 'vxlan':
       return openVxlan(config, external, run).catch((error: unknown) => rethrowVxlanError(error));
@@ -34,10 +34,14 @@ export async function openBackend(
   }
 }
 
-async function openVxlan(config: NetworkConfig, external: Reach, run: Run): Promise<Backend> {
-  const current = await look(run);
+async function openVxlan(
+  config: NetworkConfig,
+  external: ExternalInterface,
+  run: ProgramRunner,
+): Promise<Backend> {
+  const current = await readKernelState(run);
   const backend = vxlan(config, external, current.devices);
-  if (backend.device !== undefined) await wireDevice(run, backend.device, current);
+  if (backend.device !== undefined) await ensureDevice(run, backend.device, current);
   return backend;
 }
 

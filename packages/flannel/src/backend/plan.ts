@@ -1,13 +1,13 @@
 // Computes the commands that take the kernel from its current state to the desired state. Pure.
-import type { Present, PresentDevice } from './present.js';
+import type { KernelState, KernelDevice } from './present.js';
 import { deviceAlias, routeProtocol } from './wiring.js';
-import type { Device, Wiring } from './wiring.js';
+import type { Device, DesiredState } from './wiring.js';
 
 /** Batch input for `ip` and `bridge`. The `ip` commands must run first. */
 export type Commands = { readonly ip: readonly string[]; readonly bridge: readonly string[] };
 
-export function planWiring(desired: Wiring, current: Present): Commands {
-  const { commands, gone: removedDevices } = planDevices(desired.device, current.devices);
+export function planChanges(desired: DesiredState, current: KernelState): Commands {
+  const { commands, removedDevices } = planDevices(desired.device, current.devices);
   const survivesRemoval = (entry: string): boolean =>
     !removedDevices.some((name) => entry.includes(` dev ${name}`));
   const entries = planEntries(desired.entries, current.entries.filter(survivesRemoval));
@@ -20,10 +20,12 @@ export function planWiring(desired: Wiring, current: Present): Commands {
 /** `removedDevices` lists the devices that are deleted or recreated. The kernel drops all their entries. */
 export function planDevices(
   desired: Device | undefined,
-  current: readonly PresentDevice[],
-): { readonly commands: readonly string[]; readonly gone: readonly string[] } {
+  current: readonly KernelDevice[],
+): { readonly commands: readonly string[]; readonly removedDevices: readonly string[] } {
   const stale = current.filter((device) => {
-    return device.name === desired?.name ? !hasSameFixedSettings(desired, device) : device.isOwn;
+    return device.name === desired?.name
+      ? !hasSameFixedSettings(desired, device)
+      : device.isManaged;
   });
   const removedDevices = stale.map(({ name }) => name);
   const existing = current.find(
@@ -32,11 +34,11 @@ export function planDevices(
   const removals = removedDevices.map((name) => `link del dev ${name}`);
   return {
     commands: [...removals, ...(desired ? planDevice(desired, existing) : [])],
-    gone: removedDevices,
+    removedDevices,
   };
 }
 
-function planDevice(desired: Device, existing: PresentDevice | undefined): readonly string[] {
+function planDevice(desired: Device, existing: KernelDevice | undefined): readonly string[] {
   const { name, mac, mtu, vni, port, local, parent } = desired;
   const aliasAndUp = `alias ${deviceAlias} up`;
   if (existing === undefined) {
@@ -45,18 +47,19 @@ function planDevice(desired: Device, existing: PresentDevice | undefined): reado
       `link set dev ${name} ${aliasAndUp}`,
     ];
   }
-  if (existing.mac === mac && existing.mtu === mtu && existing.isOwn && existing.isUp) return [];
+  if (existing.mac === mac && existing.mtu === mtu && existing.isManaged && existing.isUp)
+    return [];
   return [`link set dev ${name} address ${mac} mtu ${mtu} ${aliasAndUp}`];
 }
 
 /** Compares settings that cannot be changed while a device exists. */
-function hasSameFixedSettings(desired: Device, current: PresentDevice): boolean {
+function hasSameFixedSettings(desired: Device, current: KernelDevice): boolean {
   return (
     current.vni === desired.vni &&
     current.port === desired.port &&
     current.local === desired.local &&
     current.parent === desired.parent &&
-    !current.learns
+    !current.isLearning
   );
 }
 

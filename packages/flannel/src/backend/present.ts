@@ -2,21 +2,21 @@
 import { deviceAlias, routeProtocol } from './wiring.js';
 import type { Device } from './wiring.js';
 
-export type PresentDevice = Device & {
-  readonly isOwn: boolean;
+export type KernelDevice = Device & {
+  readonly isManaged: boolean;
   readonly isUp: boolean;
-  readonly learns: boolean;
+  readonly isLearning: boolean;
 };
 
-export type Present = {
+export type KernelState = {
   /** All vxlan devices, including those of other programs. */
-  readonly devices: readonly PresentDevice[];
+  readonly devices: readonly KernelDevice[];
   /** flanneld's routes and the entries on its devices, in the format of `Wiring`. */
   readonly entries: readonly string[];
 };
 
 /** Input for `ip -json -details -batch`, which prints one array per command. */
-export const questions = [
+export const stateQueries = [
   `route show proto ${routeProtocol}`,
   'neigh show nud permanent',
   'address show type vxlan',
@@ -52,13 +52,15 @@ type VxlanJson = {
 type ForwardingJson = { readonly ifname: string; readonly mac: string; readonly dst?: string };
 
 /** `fdbOutput` is the output of `bridge -json fdb show`, or empty. */
-export function readPresent(ipOutput: string, fdbOutput: string): Present {
+export function parseKernelState(ipOutput: string, fdbOutput: string): KernelState {
   const [routes = [], neighbors = [], addresses = []] = ipOutput
     .split('\n')
     .filter((line) => line !== '')
     .map((line) => JSON.parse(line) as unknown) as [RouteJson[]?, NeighborJson[]?, AddressJson[]?];
   const devices = addresses.map(parseDevice);
-  const managedNames = new Set(devices.filter(({ isOwn }) => isOwn).map(({ name }) => name));
+  const managedNames = new Set(
+    devices.filter(({ isManaged }) => isManaged).map(({ name }) => name),
+  );
   const fdbEntries = fdbOutput === '' ? [] : (JSON.parse(fdbOutput) as ForwardingJson[]);
   return {
     devices,
@@ -66,7 +68,7 @@ export function readPresent(ipOutput: string, fdbOutput: string): Present {
       ...addresses.filter(({ ifname }) => managedNames.has(ifname)).flatMap(addressEntries),
       ...neighbors
         .filter(({ dev }) => managedNames.has(dev))
-        .map(({ dst, lladdr, dev }) => neighbourEntry(dst, lladdr ?? '', dev)),
+        .map(({ dst, lladdr, dev }) => neighborEntry(dst, lladdr ?? '', dev)),
       ...fdbEntries
         .filter(({ ifname, dst }) => managedNames.has(ifname) && dst !== undefined)
         .map(({ mac, dst, ifname }) => forwardingEntry(mac, dst ?? '', ifname)),
@@ -90,7 +92,7 @@ export function addressEntry(address: string, device: string): string {
   return `address ${address} dev ${device}`;
 }
 
-export function neighbourEntry(address: string, mac: string, device: string): string {
+export function neighborEntry(address: string, mac: string, device: string): string {
   return `neigh ${address} lladdr ${mac} dev ${device} nud permanent`;
 }
 
@@ -111,7 +113,7 @@ function parseDevice({
   flags,
   ifalias,
   linkinfo,
-}: AddressJson): PresentDevice {
+}: AddressJson): KernelDevice {
   const { id = 0, local = '', link = '', port = 0, learning = true } = linkinfo.info_data ?? {};
   return {
     name: ifname,
@@ -121,8 +123,8 @@ function parseDevice({
     port,
     local,
     parent: link,
-    learns: learning,
-    isOwn: ifalias === deviceAlias,
+    isLearning: learning,
+    isManaged: ifalias === deviceAlias,
     isUp: flags.includes('UP'),
   };
 }

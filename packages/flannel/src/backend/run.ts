@@ -8,7 +8,7 @@ import { FlannelError } from '../errors.js';
  * Throws `FlannelError` E_PROGRAM with its error output if it fails, or E_NO_PROGRAM if it is not
  * installed.
  */
-export type Run = (argv: readonly string[], input?: readonly string[]) => Promise<string>;
+export type ProgramRunner = (argv: readonly string[], input?: readonly string[]) => Promise<string>;
 
 const packageByProgram: Readonly<Record<string, string>> = {
   ip: 'iproute2',
@@ -20,7 +20,7 @@ const packageByProgram: Readonly<Record<string, string>> = {
 /** A hanging program must not block the next round. */
 const timeoutMs = 20_000;
 
-export const runProgram: Run = ([name = '', ...args], input = []) =>
+export const runProgram: ProgramRunner = ([name = '', ...args], input = []) =>
   new Promise((resolve, reject) => {
     const options = { timeout: timeoutMs, maxBuffer: 2 ** 28 };
     const child = execFile(name, args, options, (error, stdout, stderr) => {
@@ -41,7 +41,7 @@ export function isMissingProgram(error: unknown): boolean {
 }
 
 /** The runner for process nodes, which share the host's network and must not change it. */
-export const refuseRun: Run = () => {
+export const rejectingRunner: ProgramRunner = () => {
   const reason = 'this node shares the network of the host, so flanneld does not change its routes';
   const advice = 'Write "Backend":{"Type":"alloc"}, or run the nodes as containers';
   return Promise.reject(new FlannelError('E_BACKEND', `${reason}. ${advice}`));

@@ -2,11 +2,11 @@
 // each subnet to its node. The entries never expire, so traffic continues while flanneld is down
 // (flannel 0.28, backend/vxlan).
 import { FlannelError } from '../errors.js';
-import type { Holder, Lease } from '../lease.js';
+import type { LeaseHolder, Lease } from '../lease.js';
 import type { NetworkConfig } from '../network-config.js';
 import { contains, formatAddress, formatSubnet, parseAddress } from '../subnet.js';
-import type { Backend, Reach } from './backend.js';
-import { addressEntry, forwardingEntry, neighbourEntry, routeEntry } from './present.js';
+import type { Backend, ExternalInterface } from './backend.js';
+import { addressEntry, forwardingEntry, neighborEntry, routeEntry } from './present.js';
 import type { Device } from './wiring.js';
 
 /** The combined size of the Ethernet, IPv4, UDP and VXLAN headers. */
@@ -18,7 +18,7 @@ const overheadBytes = 50;
  */
 export function vxlan(
   config: Pick<NetworkConfig, 'backendOptions'>,
-  external: Reach,
+  external: ExternalInterface,
   existingDevices: readonly Pick<Device, 'name' | 'mac'>[] = [],
 ): Backend {
   const vni = readNumberOption(config, 'VNI', 2 ** 24 - 1) ?? 1;
@@ -42,10 +42,10 @@ export function vxlan(
       : false;
   };
   return {
-    note: { type: 'vxlan', data: { VtepMAC: device.mac } },
+    info: { type: 'vxlan', data: { VtepMAC: device.mac } },
     mtu: device.mtu,
     device,
-    wiring: (localSubnet, otherLeases) => ({
+    desiredState: (localSubnet, otherLeases) => ({
       device,
       entries: [
         addressEntry(`${formatAddress(localSubnet.first)}/32`, device.name),
@@ -64,14 +64,14 @@ function tunnelEntries({ subnet, holder }: Lease, device: string): readonly stri
   if (mac === undefined) return [];
   const gateway = formatAddress(subnet.first);
   return [
-    neighbourEntry(gateway, mac, device),
+    neighborEntry(gateway, mac, device),
     forwardingEntry(mac, holder?.publicIp ?? '', device),
     routeEntry(formatSubnet(subnet), gateway, device, true),
   ];
 }
 
 /** Returns undefined unless the lease has a valid MAC address. Anyone can write anything into a lease. */
-function readVtepMac({ backend }: Holder): string | undefined {
+function readVtepMac({ backend }: LeaseHolder): string | undefined {
   const { VtepMAC: mac } = (backend?.data ?? {}) as { readonly VtepMAC?: unknown };
   const isMac = typeof mac === 'string' && /^([\da-f]{2}:){5}[\da-f]{2}$/i.test(mac);
   return isMac ? mac.toLowerCase() : undefined;

@@ -1,32 +1,32 @@
 // Keeps the kernel's routes in sync with the leases. It runs after every lease change, and
 // periodically because other programs may change routes too.
-import { Rounds } from '@corral/kit';
+import { PeriodicTask } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import type { LeaseChanges } from '../lease-changes.js';
 import { leaseName } from '../lease.js';
 import type { Lease } from '../lease.js';
 import { formatSubnet } from '../subnet.js';
 import type { Subnet } from '../subnet.js';
-import type { Backend, Reach } from './backend.js';
-import { wire } from './kernel.js';
-import type { Run } from './run.js';
-import { noWiring } from './wiring.js';
+import type { Backend, ExternalInterface } from './backend.js';
+import { syncKernel } from './kernel.js';
+import type { ProgramRunner } from './run.js';
+import { emptyState } from './wiring.js';
 
 export type RouteManagerOptions = {
   /** A backend that forwards packets, so its `info` is set. */
   readonly backend: Backend;
-  readonly reach: Reach;
-  readonly run: Run;
+  readonly external: ExternalInterface;
+  readonly run: ProgramRunner;
   readonly clock: Clock;
   readonly logger: Logger;
 };
 
-export class Wires {
+export class RouteManager {
   readonly #options: RouteManagerOptions;
   readonly #otherLeases = new Map<string, Lease>();
   #localSubnet: Subnet | undefined;
   /** Undefined until the node has a subnet. Until then, the kernel state is left unchanged. */
-  #rounds: Rounds | undefined;
+  #rounds: PeriodicTask | undefined;
 
   constructor(options: RouteManagerOptions) {
     this.#options = options;
@@ -39,18 +39,18 @@ export class Wires {
   }
 
   change({ added, removed }: LeaseChanges): void {
-    const { backend, reach, logger } = this.#options;
+    const { backend, external, logger } = this.#options;
     for (const { subnet } of removed) this.#otherLeases.delete(leaseName(subnet));
     for (const lease of added) {
       const { subnet, holder } = lease;
       this.#otherLeases.delete(leaseName(subnet));
       // A subnet may be reserved for this node without being the one that it uses.
-      if (holder === undefined || holder.publicIp === reach.publicIp) continue;
-      if (holder.backend?.type === backend.note?.type) {
+      if (holder === undefined || holder.publicIp === external.publicIp) continue;
+      if (holder.backend?.type === backend.info?.type) {
         this.#otherLeases.set(leaseName(subnet), lease);
         continue;
       }
-      logger.warn(`Ignoring non-${backend.note?.type ?? 'alloc'} subnet`, {
+      logger.warn(`Ignoring non-${backend.info?.type ?? 'alloc'} subnet`, {
         subnet: formatSubnet(subnet),
         type: holder.backend?.type,
         node: holder.publicIp,
@@ -67,7 +67,7 @@ export class Wires {
   #wake(): void {
     const { backend, run, clock, logger } = this.#options;
     this.#rounds?.wake();
-    this.#rounds ??= new Rounds({
+    this.#rounds ??= new PeriodicTask({
       clock,
       logger,
       periodMs: 30_000,
@@ -75,11 +75,11 @@ export class Wires {
       gatherMs: 50,
       failure: 'cannot set all routes to other nodes',
       round: () =>
-        wire(run, () => {
+        syncKernel(run, () => {
           const otherLeases = [...this.#otherLeases.values()];
           return this.#localSubnet === undefined
-            ? noWiring
-            : backend.wiring(this.#localSubnet, otherLeases);
+            ? emptyState
+            : backend.desiredState(this.#localSubnet, otherLeases);
         }),
     });
   }

@@ -20,7 +20,7 @@ export type Device = {
   readonly parent: string;
 };
 
-export type Wiring = {
+export type DesiredState = {
   readonly device?: Device | undefined;
   /**
    * Entries such as `route 10.1.2.0/24 via 10.0.0.2 dev eth0`, which consist of a table, a unique
@@ -33,11 +33,11 @@ export type Wiring = {
  * Returns the shell command that removes what flanneld leaves in the kernel. It keeps the device,
  * and thereby the MAC address that other nodes know.
  */
-export function removalOf(device: Device | undefined): string {
+export function cleanupCommand(device: Device | undefined): string {
   const routes = `ip route flush proto ${routeProtocol}`;
   return device === undefined
     ? routes
     : `${routes}; ip neigh flush dev ${device.name} nud permanent`;
 }
 
-export const noWiring: Wiring = { entries: [] };
+export const emptyState: DesiredState = { entries: [] };

@@ -1,38 +1,38 @@
 // Maintains the iptables rules, and restores them periodically because other programs may flush them.
-import { Rounds } from '@corral/kit';
+import { PeriodicTask } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import { isMissingProgram } from '../backend/run.js';
-import type { Run } from '../backend/run.js';
+import type { ProgramRunner } from '../backend/run.js';
 import { FlannelError } from '../errors.js';
 import { planFilter } from './rules.js';
-import type { FilterNeeds } from './rules.js';
+import type { FilterSettings } from './rules.js';
 
 export class PacketFilter {
-  readonly #run: Run;
-  readonly #rounds: Rounds;
-  #settings: FilterNeeds;
+  readonly #run: ProgramRunner;
+  readonly #rounds: PeriodicTask;
+  #settings: FilterSettings;
 
   constructor(options: {
-    readonly needs: FilterNeeds;
-    readonly run: Run;
+    readonly settings: FilterSettings;
+    readonly run: ProgramRunner;
     readonly clock: Clock;
     readonly logger: Logger;
     readonly periodMs: number;
   }) {
     const { run, clock, logger, periodMs } = options;
     this.#run = run;
-    this.#settings = options.needs;
-    this.#rounds = new Rounds({
+    this.#settings = options.settings;
+    this.#rounds = new PeriodicTask({
       clock,
       logger,
       periodMs,
       gatherMs: 50,
       failure: 'cannot set the iptables rules for containers',
-      round: () => filterPackets(this.#run, this.#settings),
+      round: () => syncFilterRules(this.#run, this.#settings),
     });
   }
 
-  change(settings: FilterNeeds): void {
+  change(settings: FilterSettings): void {
     this.#settings = settings;
     this.#rounds.wake();
   }
@@ -44,7 +44,10 @@ export class PacketFilter {
 }
 
 /** Applies the rules for `settings`, or removes all rules if it is undefined. */
-export async function filterPackets(run: Run, settings: FilterNeeds | undefined): Promise<void> {
+export async function syncFilterRules(
+  run: ProgramRunner,
+  settings: FilterSettings | undefined,
+): Promise<void> {
   try {
     const commands = planFilter(settings, await run(['iptables-save']));
     if (commands.length > 0) await run(['iptables-restore', '--wait=5', '--noflush'], commands);
@@ -55,7 +58,7 @@ export async function filterPackets(run: Run, settings: FilterNeeds | undefined)
 }
 
 /** Throws `FlannelError` E_NO_PROGRAM if iptables is not installed. */
-export async function checkMasquerading(run: Run): Promise<void> {
+export async function checkMasquerading(run: ProgramRunner): Promise<void> {
   try {
     await run(['iptables-save']);
   } catch (error) {

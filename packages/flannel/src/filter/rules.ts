@@ -2,9 +2,9 @@
 import { formatSubnet } from '../subnet.js';
 import type { Subnet } from '../subnet.js';
 
-export type FilterNeeds = {
+export type FilterSettings = {
   readonly network: Subnet;
-  readonly own: Subnet;
+  readonly localSubnet: Subnet;
   /** Whether container addresses are masqueraded in traffic that leaves the network. */
   readonly masquerades: boolean;
   /**
@@ -21,14 +21,14 @@ const chain = 'CORRAL-FLANNEL';
 const faultJumpPattern = /^-A FORWARD -j CORRAL(-IN)?$/;
 
 /** Spells the rules exactly as iptables-save does, so that its output shows whether they exist. */
-function buildRules(settings: FilterNeeds | undefined): Readonly<Record<string, Rules>> {
+function buildRules(settings: FilterSettings | undefined): Readonly<Record<string, Rules>> {
   const { masquerades = false, forwards = false } = settings ?? {};
   const network = settings === undefined ? '' : formatSubnet(settings.network);
-  const localSubnet = settings === undefined ? '' : formatSubnet(settings.own);
+  const localSubnet = settings === undefined ? '' : formatSubnet(settings.localSubnet);
   const masquerade = '-j MASQUERADE --random-fully';
   return {
     nat: {
-      from: 'POSTROUTING',
+      parentChain: 'POSTROUTING',
       rules: [
         `-s ${network} -d ${network} -j RETURN`,
         `-s ${network} ! -d 224.0.0.0/4 ${masquerade}`,
@@ -38,23 +38,23 @@ function buildRules(settings: FilterNeeds | undefined): Readonly<Record<string, 
       ].filter(() => masquerades),
     },
     filter: {
-      from: 'FORWARD',
+      parentChain: 'FORWARD',
       rules: [`-s ${network} -j ACCEPT`, `-d ${network} -j ACCEPT`].filter(() => forwards),
     },
   };
 }
 
-type Rules = { readonly from: string; readonly rules: readonly string[] };
+type Rules = { readonly parentChain: string; readonly rules: readonly string[] };
 
 /**
  * Returns the input for `iptables-restore --noflush` that turns `saved` (the output of
  * iptables-save) into the required rules, or nothing if they are in place. If `settings` is
  * undefined, the input removes all rules.
  */
-export function planFilter(settings: FilterNeeds | undefined, saved: string): readonly string[] {
-  return Object.entries(buildRules(settings)).flatMap(([table, { from, rules }]) => {
+export function planFilter(settings: FilterSettings | undefined, saved: string): readonly string[] {
+  return Object.entries(buildRules(settings)).flatMap(([table, { parentChain, rules }]) => {
     const tableLines = extractTable(table, saved);
-    const jump = `${from} -j ${chain}`;
+    const jump = `${parentChain} -j ${chain}`;
     const desired = rules.map((rule) => `-A ${chain} ${rule}`);
     const existing = tableLines.filter((line) => line.startsWith(`-A ${chain} `));
     const hasJump = tableLines.includes(`-A ${jump}`);
@@ -67,7 +67,7 @@ export function planFilter(settings: FilterNeeds | undefined, saved: string): re
     // The ":chain" line creates or flushes the chain. The jump is inserted early so that it takes
     // precedence over Docker's rules.
     const faultJumpCount = tableLines.filter((line) => faultJumpPattern.test(line)).length;
-    const insertJump = `-I ${from}${faultJumpCount === 0 ? '' : ` ${faultJumpCount + 1}`} -j ${chain}`;
+    const insertJump = `-I ${parentChain}${faultJumpCount === 0 ? '' : ` ${faultJumpCount + 1}`} -j ${chain}`;
     const added = [`:${chain} - [0:0]`, ...desired, ...(hasJump ? [] : [insertJump])];
     return [`*${table}`, ...added, 'COMMIT'];
   });

@@ -3,15 +3,15 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { errorMessage, readLimitedSync, replaceFile } from '@corral/kit';
 import type { Clock, Logger, Prng } from '@corral/kit';
-import type { Backend, Reach } from '../backend/backend.js';
-import { wire } from '../backend/kernel.js';
+import type { Backend, ExternalInterface } from '../backend/backend.js';
+import { syncKernel } from '../backend/kernel.js';
 import { openBackend } from '../backend/open-backend.js';
 import { isMissingProgram } from '../backend/run.js';
-import type { Run } from '../backend/run.js';
-import { Wires } from '../backend/wires.js';
-import { noWiring, removalOf } from '../backend/wiring.js';
-import { PacketFilter, checkMasquerading, filterPackets } from '../filter/packet-filter.js';
-import { LeaseKeeper } from '../lease-keeper.js';
+import type { ProgramRunner } from '../backend/run.js';
+import { RouteManager } from '../backend/wires.js';
+import { emptyState, cleanupCommand } from '../backend/wiring.js';
+import { PacketFilter, checkMasquerading, syncFilterRules } from '../filter/packet-filter.js';
+import { LeaseManager } from '../lease-keeper.js';
 import type { LeaseRegistry } from '../lease-registry.js';
 import type { NetworkConfig } from '../network-config.js';
 import { parseSubnetFile, subnetFileBytesMax, subnetFileText } from '../subnet-file.js';
@@ -20,13 +20,13 @@ import { waitForConfig } from './wait-for-config.js';
 
 export type FlanneldOptions = {
   readonly registry: LeaseRegistry;
-  readonly reach: Reach;
+  readonly external: ExternalInterface;
   readonly nodeId: string | undefined;
   readonly subnetFile: string;
   readonly ipMasq: boolean;
   readonly forwardRules: boolean;
   readonly filterPeriodMs: number;
-  readonly run: Run;
+  readonly run: ProgramRunner;
   readonly clock: Clock;
   readonly prng: Prng;
   readonly logger: Logger;
@@ -40,13 +40,13 @@ export type FlanneldOptions = {
    * After this long without a usable configuration, `onLate` is called so that dependent services
    * can start without a subnet. If undefined, they keep waiting.
    */
-  readonly patienceSeconds?: number | undefined;
-  readonly onLate?: () => void;
+  readonly configTimeoutSeconds?: number | undefined;
+  readonly onConfigTimeout?: () => void;
 };
 
 export type Flanneld = {
   /** A shell command that removes the routes to other nodes, or undefined if the backend sets none. */
-  readonly removal: string | undefined;
+  readonly cleanupCommand: string | undefined;
   /** Leaves the lease, routes and rules in place, so that traffic continues. */
   readonly close: () => Promise<void>;
 };
@@ -56,7 +56,7 @@ export async function startFlanneld(
   options: FlanneldOptions,
   signal: AbortSignal,
 ): Promise<Flanneld> {
-  const { reach: external, nodeId, run, logger, ipMasq } = options;
+  const { external, nodeId, run, logger, ipMasq } = options;
   const open = async (config: NetworkConfig): Promise<Backend> => {
     if (ipMasq) await checkMasquerading(run);
     return openBackend(config, external, run);
@@ -64,20 +64,20 @@ export async function startFlanneld(
   let hasTimedOut = false;
   const handleTimeout = (): void => {
     hasTimedOut = true;
-    options.onLate?.();
+    options.onConfigTimeout?.();
   };
-  const afterSeconds = options.patienceSeconds;
+  const afterSeconds = options.configTimeoutSeconds;
   const timeout = afterSeconds === undefined ? undefined : { afterSeconds, call: handleTimeout };
-  const { config, backend } = await waitForConfig({ ...options, open, onLate: timeout, signal });
-  const routeManager = backend.note && new Wires({ ...options, backend });
+  const { config, backend } = await waitForConfig({ ...options, open, timeout, signal });
+  const routeManager = backend.info && new RouteManager({ ...options, backend });
   if (routeManager === undefined) await removeStaleRoutes(run, logger);
   else enableIpForwarding(logger);
   const forwards = options.forwardRules && routeManager !== undefined;
   let filter: PacketFilter | undefined;
-  const leaseManager = new LeaseKeeper({
+  const leaseManager = new LeaseManager({
     ...options,
     config,
-    holder: { publicIp: external.publicIp, nodeId, backend: backend.note },
+    holder: { publicIp: external.publicIp, nodeId, backend: backend.info },
     previous: readPreviousSubnet(options.subnetFile),
     onSubnet(localSubnet) {
       const { network } = config;
@@ -88,12 +88,12 @@ export async function startFlanneld(
         hasTimedOut,
       );
       routeManager?.setSubnet(localSubnet);
-      const filterSettings = { network, own: localSubnet, forwards, masquerades: ipMasq };
+      const filterSettings = { network, localSubnet, forwards, masquerades: ipMasq };
       filter?.change(filterSettings);
       if (forwards || ipMasq) {
         filter ??= new PacketFilter({
           ...options,
-          needs: filterSettings,
+          settings: filterSettings,
           periodMs: options.filterPeriodMs,
         });
       }
@@ -101,7 +101,7 @@ export async function startFlanneld(
     onChanges: (changes) => routeManager?.change(changes),
   });
   return {
-    removal: routeManager && removalOf(backend.device),
+    cleanupCommand: routeManager && cleanupCommand(backend.device),
     async close() {
       await Promise.all([leaseManager.close(), routeManager?.close(), filter?.close()]);
     },
@@ -109,11 +109,11 @@ export async function startFlanneld(
 }
 
 /** Undoes all changes that any Corral flanneld has made to the machine's network. */
-export async function cleanMachine(run: Run): Promise<void> {
-  await wire(run, () => noWiring).catch((error: unknown) => {
+export async function cleanMachine(run: ProgramRunner): Promise<void> {
+  await syncKernel(run, () => emptyState).catch((error: unknown) => {
     if (!isMissingProgram(error)) throw error;
   });
-  await filterPackets(run, undefined);
+  await syncFilterRules(run, undefined);
 }
 
 /**
@@ -132,8 +132,8 @@ function publishSubnetFile(
 }
 
 /** Removes the routes and devices of a backend that the network used earlier. */
-async function removeStaleRoutes(run: Run, logger: Logger): Promise<void> {
-  await wire(run, () => noWiring).catch((error: unknown) => {
+async function removeStaleRoutes(run: ProgramRunner, logger: Logger): Promise<void> {
+  await syncKernel(run, () => emptyState).catch((error: unknown) => {
     logger.debug('cannot look for routes of another backend', { error: errorMessage(error) });
   });
 }

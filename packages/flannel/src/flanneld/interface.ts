@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { isIPv4 } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { defaultInterface, errorMessage } from '@corral/kit';
-import type { Reach } from '../backend/backend.js';
+import type { ExternalInterface } from '../backend/backend.js';
 import { FlannelError } from '../errors.js';
 import { parseSubnet } from '../subnet.js';
 
@@ -19,10 +19,10 @@ export type InterfaceSettings = {
 };
 
 /** Any setting may be empty. Throws `FlannelError` E_FLANNELD_CONFIG if no usable interface is found. */
-export function findReach(
+export function findExternalInterface(
   { iface, ifaceRegex = '', publicIp }: InterfaceSettings,
   machine: { readonly interfaces?: Interfaces; readonly routes?: string } = {},
-): Reach {
+): ExternalInterface {
   const interfaces = machine.interfaces ?? networkInterfaces();
   const candidates = iface.split(',').filter((candidate) => candidate !== '');
   const match =

@@ -1,25 +1,25 @@
 // The entry point of flanneld, which handles settings, signals and readiness notification.
-import { EtcdClient, readEndpointList } from '@corral/etcd-client';
+import { EtcdClient, parseEndpointList } from '@corral/etcd-client';
 import {
-  dialMapFrom,
+  createDialMap,
   dialVariable,
   errorMessage,
-  joinOwner,
+  connectToOwner,
   jsonLogger,
-  ownMachineId,
+  localMachineId,
   randomPrng,
   readClientTls,
   systemClock,
 } from '@corral/kit';
-import { refuseRun, runProgram } from '../backend/run.js';
+import { rejectingRunner, runProgram } from '../backend/run.js';
 import { LeaseRegistry } from '../lease-registry.js';
 import { cleanMachine, startFlanneld } from './daemon.js';
-import { findReach } from './interface.js';
+import { findExternalInterface } from './interface.js';
 import { runOnChange } from './on-change.js';
 import { readSettings } from './settings.js';
 import type { FlanneldSettings } from './settings.js';
 
-const owner = joinOwner(process.env, () => process.exit(1));
+const owner = connectToOwner(process.env, () => process.exit(1));
 
 function fail(error: unknown): never {
   process.stderr.write(`${errorMessage(error)}\n`);
@@ -40,10 +40,10 @@ function connect(settings: FlanneldSettings): EtcdClient {
     caFile: settings['etcd-cafile'] || undefined,
   };
   return new EtcdClient({
-    endpoints: readEndpointList(settings['etcd-endpoints']),
+    endpoints: parseEndpointList(settings['etcd-endpoints']),
     username: settings['etcd-username'] || undefined,
     password: settings['etcd-password'] || undefined,
-    dialMap: dialMapFrom(process.env[dialVariable]),
+    dialMap: createDialMap(process.env[dialVariable]),
     ...readClientTls(files, process.env),
   });
 }
@@ -55,38 +55,38 @@ async function main(): Promise<void> {
     write: (line) => process.stderr.write(line),
     enabled: (level) => settings.isVerbose || level !== 'debug',
   });
-  for (const text of settings.unheeded) logger.warn(text);
-  const external = findReach({
+  for (const text of settings.ignoredVariableWarnings) logger.warn(text);
+  const external = findExternalInterface({
     iface: settings.iface,
     ifaceRegex: settings['iface-regex'],
     publicIp: settings['public-ip'],
   });
   const registry = new LeaseRegistry({ etcd: connect(settings), prefix: settings['etcd-prefix'] });
   // A process node has no network of its own.
-  const run = process.env[dialVariable] === undefined ? runProgram : refuseRun;
+  const run = process.env[dialVariable] === undefined ? runProgram : rejectingRunner;
   const closing = new AbortController();
   let hasTimedOut = false;
   let cleanupCommand: string | undefined;
   const started = startFlanneld(
     {
       registry,
-      reach: external,
+      external,
       logger,
       clock: systemClock,
       prng: randomPrng(),
       run,
-      nodeId: ownMachineId() || undefined,
+      nodeId: localMachineId() || undefined,
       subnetFile: settings['subnet-file'],
       ipMasq: settings.ipMasq,
       forwardRules: settings.forwardRules,
       filterPeriodMs: settings.filterPeriodMs,
-      patienceSeconds: settings.patienceSeconds,
+      configTimeoutSeconds: settings.configTimeoutSeconds,
       onReady() {
         owner.ready();
         if (hasTimedOut) owner.status('');
         hasTimedOut = false;
       },
-      onLate() {
+      onConfigTimeout() {
         hasTimedOut = true;
         owner.ready({ keepsStatus: true });
       },
@@ -100,13 +100,13 @@ async function main(): Promise<void> {
   );
   const stop = async (): Promise<void> => {
     logger.info('Exiting...');
-    if (!settings.cleansExit && cleanupCommand !== undefined) {
+    if (!settings.cleanOnExit && cleanupCommand !== undefined) {
       // Another flanneld keeps routes that it did not create, even after the node behind them is gone.
       const message =
         'Routes to other nodes are left in place. Remove them before another flanneld takes over';
       logger.info(message, { command: cleanupCommand });
     }
-    if (settings.cleansExit) {
+    if (settings.cleanOnExit) {
       closing.abort();
       await started.then((flanneld) => flanneld.close()).catch(() => undefined);
       await cleanMachine(run);
@@ -118,7 +118,7 @@ async function main(): Promise<void> {
     process.once(name, () => void stop().catch(fail));
   }
   try {
-    ({ removal: cleanupCommand } = await started);
+    ({ cleanupCommand } = await started);
   } catch (error) {
     if (!closing.signal.aborted) throw error;
   }

@@ -1,7 +1,7 @@
 // Runs the user's --on-change command when subnet.env changes, because Docker and other programs
 // must then be restarted.
 import { spawn } from 'node:child_process';
-import { errorMessage, exitCodeOf } from '@corral/kit';
+import { errorMessage, waitForExitCode } from '@corral/kit';
 import type { Logger } from '@corral/kit';
 
 /** The command gets the file's variables in its environment, and its output goes to the log stream. */
@@ -9,7 +9,7 @@ export function runOnChange(command: string, subnetFileText: string, logger: Log
   const values = subnetFileText.split('\n').filter((line) => line !== '');
   const child = spawn('env', [...values, 'sh', '-c', command], { stdio: ['ignore', 2, 2] });
   logger.info('running the --on-change command', { command });
-  exitCodeOf(child, 'env').then(
+  waitForExitCode(child, 'env').then(
     (code) => {
       if (code !== 0) logger.warn('the --on-change command failed', { command, code });
     },

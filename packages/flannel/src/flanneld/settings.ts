@@ -104,11 +104,11 @@ export type FlanneldSettings = Readonly<
   readonly forwardRules: boolean;
   readonly filterPeriodMs: number;
   /** Undefined means wait forever. */
-  readonly patienceSeconds: number | undefined;
-  readonly cleansExit: boolean;
+  readonly configTimeoutSeconds: number | undefined;
+  readonly cleanOnExit: boolean;
   readonly isVerbose: boolean;
   /** A warning for each environment variable that has no effect. */
-  readonly unheeded: readonly string[];
+  readonly ignoredVariableWarnings: readonly string[];
 };
 
 export type SettingsResult =
@@ -182,10 +182,11 @@ export function readSettings(args: readonly string[], environment: Environment):
       ipMasq: readBoolean('ip-masq'),
       forwardRules: readBoolean('iptables-forward-rules'),
       filterPeriodMs: parseSeconds('iptables-resync', text('iptables-resync')) * 1_000,
-      patienceSeconds: timeout === undefined ? undefined : parseSeconds(timeout, text(timeout)),
-      cleansExit: readBoolean('clean-exit'),
+      configTimeoutSeconds:
+        timeout === undefined ? undefined : parseSeconds(timeout, text(timeout)),
+      cleanOnExit: readBoolean('clean-exit'),
       isVerbose: Number(text('v')) > 0,
-      unheeded: findIgnoredVariables(environment, values),
+      ignoredVariableWarnings: findIgnoredVariables(environment, values),
     },
   };
 }

@@ -20,10 +20,10 @@ export async function waitForConfig(options: {
   /** Called with the reason for waiting, whenever that changes. */
   readonly onWait?: ((reason: string) => void) | undefined;
   /** `call` runs once, after etcd has had no usable configuration for `afterSeconds`. */
-  readonly onLate?: { readonly afterSeconds: number; readonly call: () => void } | undefined;
+  readonly timeout?: { readonly afterSeconds: number; readonly call: () => void } | undefined;
   readonly signal: AbortSignal;
 }): Promise<{ readonly config: NetworkConfig; readonly backend: Backend }> {
-  const { registry, open, clock, logger, onWait, onLate: timeout, signal } = options;
+  const { registry, open, clock, logger, onWait, timeout, signal } = options;
   const key = registry.configKey;
   let lastProblem: string | undefined;
   let waitedSeconds = 0;

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { wire } from '../../src/backend/kernel.js';
+import { syncKernel } from '../../src/backend/kernel.js';
 import { runProgram } from '../../src/backend/run.js';
-import type { Run } from '../../src/backend/run.js';
+import type { ProgramRunner } from '../../src/backend/run.js';
 import { FlannelError } from '../../src/errors.js';
 
 const desired = {
@@ -10,7 +10,7 @@ const desired = {
 
 it('reports a failed command with its reason and advice, and still runs the later ones', async () => {
   const commands: (readonly string[])[] = [];
-  const run: Run = async (argv, input = []) => {
+  const run: ProgramRunner = async (argv, input = []) => {
     if (argv.includes('-json')) return Promise.resolve('[]\n[]\n[]\n');
     commands.push([...argv, ...input]);
     return Promise.reject(
@@ -18,7 +18,7 @@ it('reports a failed command with its reason and advice, and still runs the late
     );
   };
 
-  await expect(wire(run, () => desired)).rejects.toThrow(
+  await expect(syncKernel(run, () => desired)).rejects.toThrow(
     expect.objectContaining({
       code: 'E_PROGRAM',
       message:

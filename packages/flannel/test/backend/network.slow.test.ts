@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { NameSpace, end, hasNameSpaces } from '../support/name-spaces.js';
+import { Namespace, stopProcess, hasNamespaces } from '../support/name-spaces.js';
 
 const binDir = join(import.meta.dirname, '../../../../node_modules/.bin');
 const waitOptions = { timeout: 30_000, interval: 50 };
@@ -19,18 +19,18 @@ const serverScript = `require("net")
 const clientScript = 'exec 3<>/dev/tcp/$0/80 && cat <&3';
 
 type Node = {
-  readonly machine: NameSpace;
-  readonly container: NameSpace;
+  readonly machine: Namespace;
+  readonly container: Namespace;
   readonly file: string;
-  daemon?: ReturnType<NameSpace['start']>;
+  daemon?: ReturnType<Namespace['start']>;
   log: string;
 };
 
-describe.runIf(hasNameSpaces('packets between the containers of two nodes'))(
+describe.runIf(hasNamespaces('packets between the containers of two nodes'))(
   'container networking',
   () => {
     let dir: string;
-    let hub: NameSpace;
+    let hub: Namespace;
     const nodes: Node[] = [];
 
     const etcdctl = (...args: readonly string[]): Promise<string> =>
@@ -38,7 +38,7 @@ describe.runIf(hasNameSpaces('packets between the containers of two nodes'))(
 
     beforeAll(async () => {
       dir = mkdtempSync(join(tmpdir(), 'corral-flannel-'));
-      hub = await NameSpace.create();
+      hub = await Namespace.create();
       await hub.ip(
         'link add lan type bridge',
         'address add 10.0.0.254/24 dev lan',
@@ -55,8 +55,8 @@ describe.runIf(hasNameSpaces('packets between the containers of two nodes'))(
       ]);
       hub.start([process.execPath, '-e', serverScript]);
       for (const index of [1, 2]) {
-        const machine = await NameSpace.create();
-        const container = await NameSpace.create();
+        const machine = await Namespace.create();
+        const container = await Namespace.create();
         await hub.connect(`port${index}`, machine, 'eth0');
         await hub.ip(`link set port${index} master lan up`);
         await machine.connect('port', container, 'eth0');
@@ -124,11 +124,12 @@ describe.runIf(hasNameSpaces('packets between the containers of two nodes'))(
     }
 
     async function stopDaemons(): Promise<void> {
-      for (const { daemon } of nodes) if (daemon !== undefined) await end(daemon, 'SIGTERM');
+      for (const { daemon } of nodes)
+        if (daemon !== undefined) await stopProcess(daemon, 'SIGTERM');
     }
 
     /** Returns the container's source address as the server at `host` sees it. */
-    const sourceAddressSeenBy = (container: NameSpace, host: string): Promise<string> =>
+    const sourceAddressSeenBy = (container: Namespace, host: string): Promise<string> =>
       container.run('timeout', '1', 'bash', '-c', clientScript, host);
 
     async function expectTraffic(addresses: readonly string[]): Promise<void> {

@@ -1,20 +1,25 @@
 import { describe, expect, it } from 'vitest';
-import type { Backend, Reach } from '../../src/backend/backend.js';
+import type { Backend, ExternalInterface } from '../../src/backend/backend.js';
 import { hostGw } from '../../src/backend/host-gw.js';
-import { planWiring } from '../../src/backend/plan.js';
-import { readPresent } from '../../src/backend/present.js';
-import type { Present } from '../../src/backend/present.js';
+import { planChanges } from '../../src/backend/plan.js';
+import { parseKernelState } from '../../src/backend/present.js';
+import type { KernelState } from '../../src/backend/present.js';
 import { vxlan } from '../../src/backend/vxlan.js';
-import { noWiring } from '../../src/backend/wiring.js';
-import { leaseText, readLease } from '../../src/lease.js';
+import { emptyState } from '../../src/backend/wiring.js';
+import { formatLeaseValue, parseLease } from '../../src/lease.js';
 import type { Lease } from '../../src/lease.js';
 import { parseSubnet } from '../../src/subnet.js';
 
-const external: Reach = { publicIp: '10.0.0.1', address: '10.0.0.1', iface: 'eth0', mtu: 1_500 };
+const external: ExternalInterface = {
+  publicIp: '10.0.0.1',
+  address: '10.0.0.1',
+  iface: 'eth0',
+  mtu: 1_500,
+};
 const localSubnet = parseSubnet('10.1.1.0/24') ?? { first: 0, length: 0 };
 
 const makeLeases = (name: string, value: string): readonly Lease[] => {
-  const lease = readLease({
+  const lease = parseLease({
     key: `/subnets/${name}`,
     value,
     dir: false,
@@ -27,12 +32,12 @@ const makeLeases = (name: string, value: string): readonly Lease[] => {
   return lease === undefined ? [] : [lease];
 };
 
-const emptyKernel: Present = { devices: [], entries: [] };
+const emptyKernel: KernelState = { devices: [], entries: [] };
 
 /** Returns the state of a kernel that already matches what the backend needs. */
-const kernelStateFor = (backend: Backend, otherLeases: readonly Lease[]): Present => {
-  const { device, entries } = backend.wiring(localSubnet, otherLeases);
-  const flags = { isOwn: true, isUp: true, learns: false };
+const kernelStateFor = (backend: Backend, otherLeases: readonly Lease[]): KernelState => {
+  const { device, entries } = backend.desiredState(localSubnet, otherLeases);
+  const flags = { isManaged: true, isUp: true, isLearning: false };
   return { devices: device ? [{ ...device, ...flags }] : [], entries };
 };
 
@@ -41,19 +46,19 @@ describe('host-gw', () => {
   const node2Leases = makeLeases('10.1.2.0-24', '{"PublicIP":"10.0.0.2","BackendType":"host-gw"}');
 
   it('publishes the same lease value as flannel', () => {
-    expect(leaseText({ publicIp: '10.209.0.1', backend: backend.note })).toBe(
+    expect(formatLeaseValue({ publicIp: '10.209.0.1', backend: backend.info })).toBe(
       '{"PublicIP":"10.209.0.1","BackendType":"host-gw"}',
     );
     expect(backend.mtu).toBe(1_500);
   });
 
   it('adds a route for each node, and changes only what differs', () => {
-    const desired = backend.wiring(localSubnet, node2Leases);
-    expect(planWiring(desired, emptyKernel)).toEqual({
+    const desired = backend.desiredState(localSubnet, node2Leases);
+    expect(planChanges(desired, emptyKernel)).toEqual({
       ip: ['route replace 10.1.2.0/24 via 10.0.0.2 dev eth0 proto 168'],
       bridge: [],
     });
-    expect(planWiring(desired, kernelStateFor(backend, node2Leases))).toEqual({
+    expect(planChanges(desired, kernelStateFor(backend, node2Leases))).toEqual({
       ip: [],
       bridge: [],
     });
@@ -66,7 +71,7 @@ describe('host-gw', () => {
       '{"PublicIP":"10.0.0.3","BackendType":"host-gw"}',
     );
     const current = kernelStateFor(backend, [...oldLeases, ...node3Leases]);
-    expect(planWiring(backend.wiring(localSubnet, node2Leases), current).ip).toEqual([
+    expect(planChanges(backend.desiredState(localSubnet, node2Leases), current).ip).toEqual([
       'route del 10.1.3.0/24 via 10.0.0.3 dev eth0 proto 168',
       'route replace 10.1.2.0/24 via 10.0.0.2 dev eth0 proto 168',
     ]);
@@ -91,15 +96,15 @@ describe('vxlan', () => {
   const node2Leases = makeLeases('10.1.2.0-24', leaseValue('aa:67:33:04:55:C2'));
 
   it('publishes the same lease value as flannel', () => {
-    expect(leaseText({ publicIp: '10.0.0.1', backend: backend.note, nodeId: 'a' })).toBe(
+    expect(formatLeaseValue({ publicIp: '10.0.0.1', backend: backend.info, nodeId: 'a' })).toBe(
       '{"PublicIP":"10.0.0.1","BackendType":"vxlan","BackendData":{"VtepMAC":"0e:f1:0a:00:00:01"},"NodeID":"a"}',
     );
     expect(backend.mtu).toBe(1_450);
   });
 
   it('creates the device, and a route, neighbor and FDB entry for each node', () => {
-    const desired = backend.wiring(localSubnet, node2Leases);
-    expect(planWiring(desired, emptyKernel)).toEqual({
+    const desired = backend.desiredState(localSubnet, node2Leases);
+    expect(planChanges(desired, emptyKernel)).toEqual({
       ip: [
         'link add flannel.1 address 0e:f1:0a:00:00:01 mtu 1450 type vxlan id 1 dev eth0 local 10.0.0.1 dstport 8472 nolearning',
         'link set dev flannel.1 alias corral-flanneld up',
@@ -109,7 +114,7 @@ describe('vxlan', () => {
       ],
       bridge: ['fdb replace aa:67:33:04:55:c2 dst 10.0.0.2 dev flannel.1 self permanent'],
     });
-    expect(planWiring(desired, kernelStateFor(backend, node2Leases))).toEqual({
+    expect(planChanges(desired, kernelStateFor(backend, node2Leases))).toEqual({
       ip: [],
       bridge: [],
     });
@@ -124,8 +129,8 @@ describe('vxlan', () => {
       '10.1.3.0-24',
       leaseValue('aa:67:33:04:55:c3').replace('10.0.0.2', '10.0.9.3'),
     );
-    const { ip, bridge } = planWiring(
-      direct.wiring(localSubnet, [...node2Leases, ...remoteLeases]),
+    const { ip, bridge } = planChanges(
+      direct.desiredState(localSubnet, [...node2Leases, ...remoteLeases]),
       emptyKernel,
     );
     expect(ip.filter((line) => /^(route|neigh)/.test(line))).toEqual([
@@ -138,13 +143,15 @@ describe('vxlan', () => {
 
   it('ignores a lease whose invalid MAC would inject a command', () => {
     const maliciousLeases = makeLeases('10.1.2.0-24', leaseValue('aa\\nlink del eth0'));
-    expect(backend.wiring(localSubnet, maliciousLeases)).toEqual(backend.wiring(localSubnet, []));
+    expect(backend.desiredState(localSubnet, maliciousLeases)).toEqual(
+      backend.desiredState(localSubnet, []),
+    );
   });
 
   it('recreates the device and all its entries when a fixed setting changes', () => {
     const otherPortBackend = vxlan({ backendOptions: new Map([['port', 4_789]]) }, external);
-    const { ip, bridge } = planWiring(
-      otherPortBackend.wiring(localSubnet, node2Leases),
+    const { ip, bridge } = planChanges(
+      otherPortBackend.desiredState(localSubnet, node2Leases),
       kernelStateFor(backend, node2Leases),
     );
     expect([ip[0], ip.length, bridge.length]).toEqual(['link del dev flannel.1', 6, 1]);
@@ -153,7 +160,7 @@ describe('vxlan', () => {
   it('adopts the device of another flanneld and keeps its MAC', () => {
     const mac = 'aa:67:33:04:55:c2';
     const { devices } = kernelStateFor(backend, []);
-    const current = devices.map((device) => ({ ...device, isOwn: false, mac }));
+    const current = devices.map((device) => ({ ...device, isManaged: false, mac }));
     const successor = vxlan({ backendOptions: new Map() }, external, current);
     const moved = vxlan(
       { backendOptions: new Map() },
@@ -161,12 +168,12 @@ describe('vxlan', () => {
       current,
     );
 
-    expect(successor.note).toEqual({ type: 'vxlan', data: { VtepMAC: mac } });
+    expect(successor.info).toEqual({ type: 'vxlan', data: { VtepMAC: mac } });
     expect(
-      planWiring(successor.wiring(localSubnet, []), { devices: current, entries: [] }).ip[0],
+      planChanges(successor.desiredState(localSubnet, []), { devices: current, entries: [] }).ip[0],
     ).toBe(`link set dev flannel.1 address ${mac} mtu 1450 alias corral-flanneld up`);
     expect(
-      planWiring(moved.wiring(localSubnet, []), { devices: current, entries: [] }).ip[1],
+      planChanges(moved.desiredState(localSubnet, []), { devices: current, entries: [] }).ip[1],
     ).toContain(`link add flannel.1 address ${mac} `);
   });
 
@@ -184,8 +191,8 @@ describe('vxlan', () => {
   it('replaces host-gw without leaving a stale route', () => {
     const text = '{"PublicIP":"10.0.0.2","BackendType":"host-gw"}';
     const oldLeases = [...makeLeases('10.1.2.0-24', text), ...makeLeases('10.1.3.0-24', text)];
-    const { ip } = planWiring(
-      backend.wiring(localSubnet, node2Leases),
+    const { ip } = planChanges(
+      backend.desiredState(localSubnet, node2Leases),
       kernelStateFor(hostGw(external), oldLeases),
     );
     expect(ip.filter((line) => line.startsWith('route'))).toEqual([
@@ -199,10 +206,10 @@ describe('vxlan', () => {
     const foreign = current.devices.map((device) => ({
       ...device,
       name: 'flannel.9',
-      isOwn: false,
+      isManaged: false,
     }));
     const devices = [...current.devices, ...foreign];
-    expect(planWiring(noWiring, { ...current, devices })).toEqual({
+    expect(planChanges(emptyState, { ...current, devices })).toEqual({
       ip: ['link del dev flannel.1'],
       bridge: [],
     });
@@ -220,5 +227,5 @@ describe('vxlan', () => {
 });
 
 it("parses an empty state from a kernel without flanneld's entries", () => {
-  expect(readPresent('[]\n[]\n[]\n', '')).toEqual(emptyKernel);
+  expect(parseKernelState('[]\n[]\n[]\n', '')).toEqual(emptyKernel);
 });

@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { checkMasquerading, filterPackets } from '../../src/filter/packet-filter.js';
+import { checkMasquerading, syncFilterRules } from '../../src/filter/packet-filter.js';
 import { planFilter } from '../../src/filter/rules.js';
 import { FlannelError } from '../../src/errors.js';
 import { parseSubnet } from '../../src/subnet.js';
 
 const settings = {
   network: parseSubnet('10.1.0.0/16') ?? { first: 0, length: 0 },
-  own: parseSubnet('10.1.2.0/24') ?? { first: 0, length: 0 },
+  localSubnet: parseSubnet('10.1.2.0/24') ?? { first: 0, length: 0 },
   masquerades: true,
   forwards: true,
 };
@@ -91,8 +91,8 @@ it('requires iptables only for masquerading', async () => {
   const missingProgramError = new FlannelError('E_NO_PROGRAM', 'iptables-save was not found');
   const run = (): Promise<string> => Promise.reject(missingProgramError);
 
-  await filterPackets(run, { ...settings, masquerades: false });
-  await expect(filterPackets(run, settings)).rejects.toBe(missingProgramError);
+  await syncFilterRules(run, { ...settings, masquerades: false });
+  await expect(syncFilterRules(run, settings)).rejects.toBe(missingProgramError);
   await expect(checkMasquerading(run)).rejects.toThrow(
     'failed to set up IP Masquerade. iptables was not found. Install it, or remove --ip-masq',
   );

@@ -1,6 +1,6 @@
 import type { NetworkInterfaceInfo } from 'node:os';
 import { describe, expect, it } from 'vitest';
-import { findReach } from '../../src/flanneld/interface.js';
+import { findExternalInterface } from '../../src/flanneld/interface.js';
 import { readSettings } from '../../src/flanneld/settings.js';
 import { parseSubnet } from '../../src/subnet.js';
 
@@ -30,7 +30,9 @@ describe('readSettings', () => {
     [['--config-patience=5'], { FLANNELD_CONFIG_TIMEOUT: '3' }],
     [[], { FLANNELD_CONFIG_TIMEOUT: '5', FLANNELD_CONFIG_PATIENCE: '3' }],
   ])('accepts both names of the configuration timeout: %j %j', (args, environment) => {
-    expect(readSettings(args, environment)).toMatchObject({ settings: { patienceSeconds: 5 } });
+    expect(readSettings(args, environment)).toMatchObject({
+      settings: { configTimeoutSeconds: 5 },
+    });
   });
 
   it('warns about variables that have no effect', () => {
@@ -45,7 +47,7 @@ describe('readSettings', () => {
 
     expect(result).toMatchObject({
       settings: {
-        unheeded: [
+        ignoredVariableWarnings: [
           'FLANNELD_IP_MASQ=false is ignored, because --ip-masq=true was given',
           'FLANNEL_IMAGE_TAG is ignored: this flanneld does not run from a container image',
         ],
@@ -107,7 +109,7 @@ describe('findExternalInterface', () => {
     ['nope,own0', '', '10.0.0.1'],
     ['own0', '192.0.2.7', '192.0.2.7'],
   ])('resolves --iface=%s --public-ip=%s to %s', (iface, publicIp, expected) => {
-    expect(findReach({ iface, publicIp }, machine)).toEqual({
+    expect(findExternalInterface({ iface, publicIp }, machine)).toEqual({
       publicIp: expected,
       iface: 'own0',
       address: iface === '10.0.0.2' ? iface : '10.0.0.1',
@@ -122,7 +124,7 @@ describe('findExternalInterface', () => {
     ['none0', '', 'failed to find IPv4 address for interface none0'],
     ['own0', 'here', 'invalid public IP address: here'],
   ])('rejects --iface=%s --public-ip=%s', (iface, publicIp, message) => {
-    expect(() => findReach({ iface, publicIp }, machine)).toThrow(
+    expect(() => findExternalInterface({ iface, publicIp }, machine)).toThrow(
       `Failed to create NetworkManager: ${message}`,
     );
   });
@@ -131,7 +133,9 @@ describe('findExternalInterface', () => {
     ['nope', '^own', '10.0.0.1'],
     ['', '\\.0\\.2$', '10.0.0.2'],
   ])('resolves --iface=%s --iface-regex=%s to %s', (iface, ifaceRegex, publicIp) => {
-    expect(findReach({ iface, ifaceRegex, publicIp: '' }, machine)).toMatchObject({ publicIp });
+    expect(findExternalInterface({ iface, ifaceRegex, publicIp: '' }, machine)).toMatchObject({
+      publicIp,
+    });
   });
 
   it.each([
@@ -141,12 +145,14 @@ describe('findExternalInterface', () => {
     ],
     ['(', '--iface-regex is not a valid regular expression: '],
   ])('rejects --iface-regex=%s', (ifaceRegex, message) => {
-    expect(() => findReach({ iface: '', ifaceRegex, publicIp: '' }, machine)).toThrow(message);
+    expect(() => findExternalInterface({ iface: '', ifaceRegex, publicIp: '' }, machine)).toThrow(
+      message,
+    );
   });
 
   it('fails without a default route', () => {
-    expect(() => findReach({ iface: '', publicIp: '' }, { ...machine, routes: '' })).toThrow(
-      'Failed to create NetworkManager: failed to get default interface: ',
-    );
+    expect(() =>
+      findExternalInterface({ iface: '', publicIp: '' }, { ...machine, routes: '' }),
+    ).toThrow('Failed to create NetworkManager: failed to get default interface: ');
   });
 });

@@ -5,10 +5,10 @@ import type { ChildProcess, ChildProcessByStdio } from 'node:child_process';
 import { once } from 'node:events';
 import type { Readable } from 'node:stream';
 import { promisify } from 'node:util';
-import { tellNotTested } from '@corral/kit/testing';
+import { reportNotTested } from '@corral/kit/testing';
 
 /** Whether this machine allows network namespaces. If not, reports `feature` as untested, with the reason. */
-export function hasNameSpaces(feature: string): boolean {
+export function hasNamespaces(feature: string): boolean {
   const probe = spawnSync('unshare', [
     '-nm',
     'sh',
@@ -17,11 +17,13 @@ export function hasNameSpaces(feature: string): boolean {
   ]);
   if (probe.status === 0) return true;
   const reason = probe.error?.message ?? probe.stderr.toString().trim();
-  tellNotTested(`not tested: ${feature}, since this machine does not allow namespaces: ${reason}`);
+  reportNotTested(
+    `not tested: ${feature}, since this machine does not allow namespaces: ${reason}`,
+  );
   return false;
 }
 
-export class NameSpace implements AsyncDisposable {
+export class Namespace implements AsyncDisposable {
   readonly #children: ChildProcess[] = [];
   readonly #holder: ChildProcess;
 
@@ -29,14 +31,14 @@ export class NameSpace implements AsyncDisposable {
     this.#holder = holder;
   }
 
-  static async create(): Promise<NameSpace> {
+  static async create(): Promise<Namespace> {
     // The holder process exits with the test process, because its standard input closes then.
     const script = 'mount -t sysfs none /sys && ip link set lo up && echo ready && exec cat';
     const holder = spawn('unshare', ['-nm', 'sh', '-c', script], {
       stdio: ['pipe', 'pipe', 'inherit'],
     });
     await once(holder.stdout, 'data');
-    return new NameSpace(holder);
+    return new Namespace(holder);
   }
 
   get pid(): number {
@@ -66,12 +68,12 @@ export class NameSpace implements AsyncDisposable {
   }
 
   /** Connects this namespace to `other` with a veth pair. `peerName` is the interface's name in `other`. */
-  async connect(localName: string, other: NameSpace, peerName: string): Promise<void> {
+  async connect(localName: string, other: Namespace, peerName: string): Promise<void> {
     await this.ip(`link add ${localName} type veth peer name ${peerName} netns ${other.pid}`);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    for (const child of [...this.#children, this.#holder]) await end(child);
+    for (const child of [...this.#children, this.#holder]) await stopProcess(child);
   }
 
   #nsenterArgs(argv: readonly string[]): string[] {
@@ -79,7 +81,10 @@ export class NameSpace implements AsyncDisposable {
   }
 }
 
-export async function end(child: ChildProcess, signal: NodeJS.Signals = 'SIGKILL'): Promise<void> {
+export async function stopProcess(
+  child: ChildProcess,
+  signal: NodeJS.Signals = 'SIGKILL',
+): Promise<void> {
   if (child.exitCode !== null || child.signalCode !== null) return;
   const exited = once(child, 'exit');
   child.kill(signal);

@@ -7,8 +7,8 @@ import { startTestStore } from '@corral/kv-raft/testing';
 import type { TestStore } from '@corral/kv-raft/testing';
 import { afterAll, beforeAll, vi } from 'vitest';
 import type { ClaimOptions } from '../../src/claim.js';
-import { LeaseKeeper } from '../../src/lease-keeper.js';
-import type { LeaseKeeperOptions } from '../../src/lease-keeper.js';
+import { LeaseManager } from '../../src/lease-keeper.js';
+import type { LeaseManagerOptions } from '../../src/lease-keeper.js';
 import { LeaseRegistry } from '../../src/lease-registry.js';
 import { parseNetworkConfig } from '../../src/network-config.js';
 import { formatSubnet } from '../../src/subnet.js';
@@ -26,7 +26,7 @@ export function useStore(): () => EtcdClient {
 type Interceptor = (send: () => Promise<unknown>, method: string, key: string) => Promise<unknown>;
 
 /** Returns a client whose key requests pass through `interceptor`. */
-export function intercepted(
+export function withInterceptor(
   client: EtcdClient,
   interceptor: Interceptor,
 ): Pick<EtcdClient, 'keys' | 'watch'> {
@@ -42,7 +42,7 @@ export function intercepted(
 }
 
 /** Sends at most `max` requests at a time, in arrival order, so that no request waits long for its response. */
-export function atMost(max: number): Interceptor {
+export function limitConcurrency(max: number): Interceptor {
   const waiting: (() => void)[] = [];
   let freeSlots = max;
   return async (send) => {
@@ -66,7 +66,7 @@ export type TestNode = {
   /** Every subnet that the node has held. */
   readonly subnets: readonly string[];
   /** The changes that it saw in other nodes' leases, such as `+10.1.2.0/24 10.0.0.2`. */
-  readonly news: readonly string[];
+  readonly events: readonly string[];
 };
 
 export class TestNetwork {
@@ -74,7 +74,7 @@ export class TestNetwork {
   readonly clock = new ManualClock();
   readonly registry: LeaseRegistry;
   readonly #etcd: EtcdClient;
-  readonly #managers: LeaseKeeper[] = [];
+  readonly #managers: LeaseManager[] = [];
 
   constructor(etcd: EtcdClient) {
     networkCount += 1;
@@ -96,11 +96,11 @@ export class TestNetwork {
     };
   }
 
-  start(options: ClaimOptions, overrides: Partial<LeaseKeeperOptions> = {}): TestNode {
+  start(options: ClaimOptions, overrides: Partial<LeaseManagerOptions> = {}): TestNode {
     const log = new RecordingLog();
     const subnets: string[] = [];
     const events: string[] = [];
-    const manager = new LeaseKeeper({
+    const manager = new LeaseManager({
       ...options,
       logger: log,
       onSubnet: (subnet) => void subnets.push(formatSubnet(subnet)),
@@ -113,7 +113,7 @@ export class TestNetwork {
       ...overrides,
     });
     this.#managers.push(manager);
-    return { log, subnets, news: events };
+    return { log, subnets, events };
   }
 
   /** Writes a lease directly, as an operator or another program would. */
@@ -138,7 +138,7 @@ export class TestNetwork {
   }
 
   /** Advances the clock until the assertion holds. */
-  async until(assertion: () => void | Promise<void>): Promise<void> {
+  async advanceUntil(assertion: () => void | Promise<void>): Promise<void> {
     await vi.waitFor(
       async () => {
         await this.clock.advance(100);

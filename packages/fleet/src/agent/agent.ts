@@ -1,20 +1,20 @@
 // The agent of one machine, which reconciles the machine's units with the registry. Each round
 // loads all units before starting any, because they may depend on each other. A unit that is slow
 // to stop delays only the units that conflict with it.
-import { Rounds, errorMessage } from '@corral/kit';
+import { PeriodicTask, errorMessage } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import type { UnitManager } from '@corral/units';
 import type { ClusterView } from '../registry/cluster-view.js';
-import { unitsOn } from '../engine/units-on-machine.js';
+import { desiredUnitsOn } from '../engine/units-on-machine.js';
 import type { Presence } from '../registry/presence.js';
 import type { Registry } from '../registry/registry.js';
 import type { Assignments, Job, Machine } from '../model/snapshot.js';
 import { Fence } from './fence.js';
-import type { FenceMemory, FenceOptions } from './fence.js';
+import type { FenceStorage, FenceOptions } from './fence.js';
 import { Heartbeats } from './heartbeats.js';
 import { LoadedUnits } from './loaded-units.js';
 import { unitsToLoad, unitsToStart, unitsToStop, unitsToUnload } from './known-units.js';
-import { Reports } from './reports.js';
+import { StatePublisher } from './reports.js';
 
 export type AgentOptions = {
   readonly machineId: string;
@@ -29,7 +29,7 @@ export type AgentOptions = {
   readonly ttlMs: number;
   /** Used to decide whether units may keep running while the store is unreachable. If undefined, they always do. */
   readonly storeMembers: FenceOptions['members'] | undefined;
-  readonly fenceMemory: FenceMemory;
+  readonly fenceMemory: FenceStorage;
 };
 
 /** The interval at which failed work is retried if nothing changes. */
@@ -40,8 +40,8 @@ export class Agent {
   readonly #loaded: LoadedUnits;
   readonly #fence: Fence | undefined;
   readonly #heartbeats: Heartbeats;
-  readonly #reports: Reports;
-  readonly #reconcileTask: Rounds;
+  readonly #reports: StatePublisher;
+  readonly #reconcileTask: PeriodicTask;
   readonly #unsubscribeView: () => void;
   #recoveredState: 'nothing' | 'units' | 'all' = 'nothing';
 
@@ -52,10 +52,10 @@ export class Agent {
     this.#loaded = new LoadedUnits({
       units,
       logger,
-      onChange: (unit) => this.#reports.changed(unit),
+      onChange: (unit) => this.#reports.markChanged(unit),
       onWork: () => this.#reconcileTask.wake(),
     });
-    this.#reports = new Reports({ ...options, loaded: this.#loaded });
+    this.#reports = new StatePublisher({ ...options, loaded: this.#loaded });
     if (members !== undefined) {
       this.#fence = new Fence({
         ...options,
@@ -66,10 +66,10 @@ export class Agent {
     }
     this.#heartbeats = new Heartbeats({
       ...options,
-      onBeat: (atMs) => this.#fence?.beat(atMs),
+      onBeat: (atMs) => this.#fence?.recordHeartbeat(atMs),
       onAlive: () => view.refresh(),
     });
-    this.#reconcileTask = new Rounds({
+    this.#reconcileTask = new PeriodicTask({
       clock,
       periodMs: retryIntervalMs,
       gatherMs: 0,
@@ -137,7 +137,7 @@ export class Agent {
     if (cluster === undefined) return;
     if (this.#recoveredState === 'units') {
       const { registry, machineId } = this.#options;
-      this.#loaded.recall(await registry.snapshot(), machineId);
+      this.#loaded.restore(await registry.snapshot(), machineId);
       this.#recoveredState = 'all';
     }
     await this.#converge(cluster);
@@ -177,13 +177,13 @@ export class Agent {
     const leaving = [...this.#loaded.byName.values()].flatMap(({ job, isLeaving }) =>
       isLeaving && job !== undefined ? [job] : [],
     );
-    const jobs = unitsOn(cluster, this.#options.machineId, leaving);
+    const jobs = desiredUnitsOn(cluster, this.#options.machineId, leaving);
     return new Map(jobs.map((job) => [job.name, job]));
   }
 
   #stopMovableUnits(): void {
     const { logger } = this.#options;
-    this.#loaded.pause().catch((error: unknown) => {
+    this.#loaded.stopMovable().catch((error: unknown) => {
       logger.error('cannot stop units that other machines may start', {
         error: errorMessage(error),
       });

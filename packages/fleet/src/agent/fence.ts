@@ -1,9 +1,9 @@
 // Decides when units must stop because other machines may start them. That is shortly before this
 // machine's TTL expires, counted from its last heartbeat, or from the last proof that the store is
 // unavailable to everyone.
-import { Rounds } from '@corral/kit';
+import { PeriodicTask } from '@corral/kit';
 import type { Clock, Logger, Timer } from '@corral/kit';
-import { isLong, noteAnswers } from '../model/outage.js';
+import { isLongOutage, updateOutage } from '../model/outage.js';
 import type { Outage } from '../model/outage.js';
 import type { StoreMembers } from './store-members.js';
 
@@ -11,7 +11,7 @@ import type { StoreMembers } from './store-members.js';
  * Persists the fence's countdown across daemon restarts, because units keep running and the
  * machine's TTL keeps elapsing without the daemon.
  */
-export interface FenceMemory {
+export interface FenceStorage {
   /**
    * The time since an earlier daemon last reset the countdown, or undefined if there was none.
    * `keep` records it.
@@ -21,11 +21,11 @@ export interface FenceMemory {
 }
 
 export type FenceOptions = {
-  readonly members: Pick<StoreMembers, 'learn' | 'ask' | 'close'>;
+  readonly members: Pick<StoreMembers, 'refresh' | 'probeAll' | 'close'>;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly ttlMs: number;
-  readonly memory: FenceMemory;
+  readonly memory: FenceStorage;
   readonly onDue: () => void;
 };
 
@@ -39,7 +39,7 @@ const [lateBeatFraction, stopMarginFraction] = [1 / 5, 1 / 12];
 
 export class Fence {
   readonly #options: FenceOptions;
-  readonly #checkTask: Rounds;
+  readonly #checkTask: PeriodicTask;
   #deadlineTimer: Timer;
   #isDue = false;
   #lastBeatMs = -Infinity;
@@ -51,7 +51,7 @@ export class Fence {
     this.#options = options;
     const { clock, ttlMs, logger, memory } = options;
     this.#deadlineTimer = this.#scheduleDeadline(clock.now() - (memory.ageMs() ?? 0));
-    this.#checkTask = new Rounds({
+    this.#checkTask = new PeriodicTask({
       clock,
       periodMs: ttlMs / checksPerTtl,
       gatherMs: 0,
@@ -67,7 +67,7 @@ export class Fence {
   }
 
   /** Records that the registry received a heartbeat from this machine at or after `atMs`. */
-  beat(atMs: number): void {
+  recordHeartbeat(atMs: number): void {
     this.#lastBeatMs = atMs;
     this.#postpone(atMs);
   }
@@ -86,17 +86,17 @@ export class Fence {
       this.#outage = undefined;
       if (this.#membersRefreshedMs === this.#lastBeatMs) return;
       this.#membersRefreshedMs = this.#lastBeatMs;
-      await members.learn();
+      await members.refresh();
       return;
     }
     const previousOutage = this.#outage;
     // Take the time before probing, because the store may recover right after any response.
     const probedAtMs = clock.now();
-    this.#outage = noteAnswers(previousOutage, await members.ask(), probedAtMs);
+    this.#outage = updateOutage(previousOutage, await members.probeAll(), probedAtMs);
     if (this.#outage === undefined) return;
-    const { sinceMs, seenMs } = this.#outage;
+    const { sinceMs, lastSeenMs } = this.#outage;
     if (previousOutage === undefined) logger.warn('etcd has no quorum; units keep running');
-    if (isLong(seenMs - sinceMs, ttlMs)) this.#postpone(seenMs);
+    if (isLongOutage(lastSeenMs - sinceMs, ttlMs)) this.#postpone(lastSeenMs);
   }
 
   #postpone(fromMs: number): void {

@@ -1,6 +1,6 @@
 // A machine's heartbeat, which is a key with a TTL. Engines leave the machine's units in place
 // while the key exists, so this class knows at any time whether the units might also run elsewhere.
-import { Rounds } from '@corral/kit';
+import { PeriodicTask } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import type { Presence } from '../registry/presence.js';
 import type { Machine } from '../model/snapshot.js';
@@ -26,7 +26,7 @@ const [beatsPerTtl, checksPerTtl] = [6, 12];
 
 export class Heartbeats {
   readonly #options: HeartbeatsOptions;
-  readonly #heartbeatTask: Rounds;
+  readonly #heartbeatTask: PeriodicTask;
   #lastBeatMs = -Infinity;
   #aliveSinceMs: number | undefined;
 
@@ -34,7 +34,7 @@ export class Heartbeats {
   constructor(options: HeartbeatsOptions) {
     this.#options = options;
     const { clock, ttlMs, logger } = options;
-    this.#heartbeatTask = new Rounds({
+    this.#heartbeatTask = new PeriodicTask({
       clock,
       periodMs: ttlMs / checksPerTtl,
       gatherMs: 0,

@@ -55,10 +55,10 @@ export function unitsToStop(desired: DesiredUnits, byName: KnownUnits): readonly
   );
 }
 
-export type Start = { readonly job: Job; readonly command: StartRequest['command'] };
+export type StartAction = { readonly job: Job; readonly command: StartRequest['command'] };
 
-export function unitsToStart(desired: DesiredUnits, byName: KnownUnits): readonly Start[] {
-  return [...desired.values()].flatMap((job): readonly Start[] => {
+export function unitsToStart(desired: DesiredUnits, byName: KnownUnits): readonly StartAction[] {
+  return [...desired.values()].flatMap((job): readonly StartAction[] => {
     const { name, targetState, startRequest } = job;
     const tracked = byName.get(name);
     if (targetState !== 'launched' || tracked === undefined || tracked.hash === '') return [];

@@ -5,7 +5,7 @@ import type { Logger } from '@corral/kit';
 import type { UnitManager } from '@corral/units';
 import type { Job, Snapshot } from '../model/snapshot.js';
 import { isBatch, newKnownUnit } from './known-units.js';
-import type { KnownUnit, Start } from './known-units.js';
+import type { KnownUnit, StartAction } from './known-units.js';
 
 export type LoadedUnitsOptions = {
   readonly units: UnitManager;
@@ -42,7 +42,7 @@ export class LoadedUnits {
   }
 
   /** Restores the earlier agent's records, as far as the registry has preserved them. */
-  recall({ jobs, states }: Pick<Snapshot, 'jobs' | 'states'>, machineId: string): void {
+  restore({ jobs, states }: Pick<Snapshot, 'jobs' | 'states'>, machineId: string): void {
     for (const [name, { isStarted }] of this.#byName) {
       const job = jobs.get(name);
       const state = states.get(name)?.get(machineId);
@@ -106,7 +106,7 @@ export class LoadedUnits {
    * Stops the running units that other machines may start. Global units keep running, since they
    * run everywhere.
    */
-  async pause(): Promise<void> {
+  async stopMovable(): Promise<void> {
     const { units, logger } = this.#options;
     const movable = [...this.#byName].flatMap(([name, { job, isStarted }]) =>
       isStarted && job?.requirements.isGlobal !== true ? [name] : [],
@@ -124,7 +124,7 @@ export class LoadedUnits {
   }
 
   /** Resolves when the unit manager has finished the job, however long the unit takes. */
-  async start({ job, command }: Start): Promise<void> {
+  async start({ job, command }: StartAction): Promise<void> {
     const { name, startRequest, run } = job;
     const generation = startRequest?.generation ?? 0;
     this.#update(name, { job, isStarted: true, asked: generation, completed: undefined });

@@ -1,6 +1,6 @@
 // Publishes the states of the machine's units to the registry. Changes are published immediately,
 // and all states are refreshed before they expire.
-import { Rounds } from '@corral/kit';
+import { PeriodicTask } from '@corral/kit';
 import type { Clock, Logger, Timer } from '@corral/kit';
 import type { UnitManager, UnitStatus } from '@corral/units';
 import type { Presence } from '../registry/presence.js';
@@ -25,9 +25,9 @@ const batchDelayMs = 50;
  */
 const launchedGraceMs = 500;
 
-export class Reports {
+export class StatePublisher {
   readonly #options: StatePublisherOptions;
-  readonly #publishTask: Rounds;
+  readonly #publishTask: PeriodicTask;
   readonly #unsubscribe: () => void;
   /** The units whose state in the registry may be outdated. */
   readonly #dirty = new Set<string>();
@@ -41,7 +41,7 @@ export class Reports {
   constructor(options: StatePublisherOptions) {
     this.#options = options;
     const { clock, ttlMs, units, loaded, logger } = options;
-    this.#publishTask = new Rounds({
+    this.#publishTask = new PeriodicTask({
       clock,
       periodMs: ttlMs / 12,
       gatherMs: batchDelayMs,
@@ -50,12 +50,12 @@ export class Reports {
       failure: 'cannot report the states of units',
     });
     this.#unsubscribe = units.onChange(({ name }) => {
-      if (loaded.byName.has(name)) this.changed(name);
+      if (loaded.byName.has(name)) this.markChanged(name);
     });
   }
 
   /** Call this when a unit is added, is removed or changes state. */
-  changed(unit: string): void {
+  markChanged(unit: string): void {
     this.#dirty.add(unit);
     this.#publishTask.wake();
   }
@@ -111,7 +111,7 @@ export class Reports {
       return isStarted;
     }
     if (stopped !== undefined) return clock.now() < stopped.untilMs;
-    const timer = clock.setTimer(launchedGraceMs, () => this.changed(name));
+    const timer = clock.setTimer(launchedGraceMs, () => this.markChanged(name));
     this.#stopped.set(name, { untilMs: clock.now() + launchedGraceMs, timer });
     return true;
   }

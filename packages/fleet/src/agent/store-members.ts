@@ -3,7 +3,7 @@
 import { Connections } from '@corral/etcd-client';
 import type { EtcdClient, EtcdClientOptions, Exchange, MemberInfo } from '@corral/etcd-client';
 import { systemErrorCode } from '@corral/kit';
-import type { MemberAnswer } from '../model/outage.js';
+import type { ProbeResult } from '../model/outage.js';
 
 /** A member and, once it has responded there, the URL at which this machine can reach it. */
 type MemberAddress = { readonly id: string; readonly url: string | undefined };
@@ -26,12 +26,12 @@ export class StoreMembers {
   }
 
   /** Refreshes the member list. Rejects and keeps the old list if the store does not respond. */
-  async learn(): Promise<void> {
+  async refresh(): Promise<void> {
     const members = await this.#etcd.members.list({ timeoutMs: this.#timeoutMs });
     this.#members = await Promise.all(members.map((member) => this.#resolveAddress(member)));
   }
 
-  ask(): Promise<readonly MemberAnswer[]> {
+  probeAll(): Promise<readonly ProbeResult[]> {
     return Promise.all(this.#members.map(({ url }) => this.#probe(url)));
   }
 
@@ -54,7 +54,7 @@ export class StoreMembers {
     return { id, url: undefined };
   }
 
-  async #probe(url: string | undefined): Promise<MemberAnswer> {
+  async #probe(url: string | undefined): Promise<ProbeResult> {
     if (url === undefined) return 'silent';
     const result = await this.#get(url, '/v2/members/leader');
     if (!result.ok) return isConnectionRefused(result.failure.error) ? 'refused' : 'silent';

@@ -1,7 +1,7 @@
 // The API's discovery document, from which Google's tools generate client libraries.
 import { targetStates } from '../model/snapshot.js';
 import type { Json } from './forms.js';
-import { refusal } from './resource.js';
+import { errorResponse } from './resource.js';
 import type { Resource } from './resource.js';
 
 const string = { type: 'string' };
@@ -116,5 +116,5 @@ const document: Json = {
 export const discoveryResource: Resource = {
   path: '/discovery',
   methods: { GET: () => Promise.resolve({ status: 200, json: document }) },
-  otherwise: refusal(400, 'only HTTP GET supported against this resource'),
+  unsupportedMethod: errorResponse(400, 'only HTTP GET supported against this resource'),
 };

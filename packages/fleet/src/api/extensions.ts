@@ -4,11 +4,11 @@ import { explainUnit } from '../engine/explain.js';
 import { FleetError } from '../model/errors.js';
 import type { Registry } from '../registry/registry.js';
 import type { StartRequest } from '../model/snapshot.js';
-import { explanationForm } from './forms.js';
-import { refusal } from './resource.js';
-import type { Answer, ApiRequest, Resource } from './resource.js';
+import { explanationToJson } from './forms.js';
+import { errorResponse } from './resource.js';
+import type { ApiResponse, ApiRequest, Resource } from './resource.js';
 import type { Snapshots } from './snapshots.js';
-import { unitMissing } from './units.js';
+import { unitNotFound } from './units.js';
 
 /**
  * Fetches textual reports about a unit from its machine. The methods resolve with undefined if that
@@ -16,9 +16,9 @@ import { unitMissing } from './units.js';
  */
 export interface UnitReports {
   /** The output of `systemctl status`. */
-  status(location: UnitPlace, signal: AbortSignal): Promise<string | undefined>;
+  status(location: UnitLocation, signal: AbortSignal): Promise<string | undefined>;
   /** Yields the last lines, each with its newline. With `follow`, also yields new lines until `signal` aborts. */
-  log(location: UnitPlace, options: LogOptions): Promise<AsyncIterable<string> | undefined>;
+  log(location: UnitLocation, options: LogOptions): Promise<AsyncIterable<string> | undefined>;
 }
 
 export type LogOptions = {
@@ -27,27 +27,27 @@ export type LogOptions = {
   readonly signal: AbortSignal;
 };
 
-export type UnitPlace = { readonly unit: string; readonly machineId: string };
+export type UnitLocation = { readonly unit: string; readonly machineId: string };
 
-const onlyGet = refusal(405, 'only GET supported against this resource');
+const onlyGet = errorResponse(405, 'only GET supported against this resource');
 
 /** Starts or restarts units that are already launched, including global ones. */
 export function startResources(registry: Pick<Registry, 'startUnit'>): readonly Resource[] {
   const start =
     (command: StartRequest['command']) =>
-    async ({ unit }: ApiRequest): Promise<Answer> => {
+    async ({ unit }: ApiRequest): Promise<ApiResponse> => {
       try {
         const generation = await registry.startUnit(unit, command);
-        return generation === undefined ? unitMissing : { status: 202, json: { generation } };
+        return generation === undefined ? unitNotFound : { status: 202, json: { generation } };
       } catch (error) {
-        if (error instanceof FleetError) return refusal(400, error.message);
+        if (error instanceof FleetError) return errorResponse(400, error.message);
         throw error;
       }
     };
   return (['start', 'restart'] as const).map((command) => ({
     path: `/units/:unit/${command}`,
     methods: { POST: start(command) },
-    otherwise: refusal(405, 'only POST supported against this resource'),
+    unsupportedMethod: errorResponse(405, 'only POST supported against this resource'),
   }));
 }
 
@@ -57,14 +57,14 @@ export function explainResource(snapshots: Snapshots): Resource {
     path: '/units/:unit/explain',
     methods: {
       GET: (request) =>
-        snapshots.answer(request, (snapshot) => {
+        snapshots.respond(request, (snapshot) => {
           const explanation = explainUnit(snapshot, request.unit);
           return explanation === undefined
-            ? unitMissing
-            : { status: 200, json: explanationForm(explanation) };
+            ? unitNotFound
+            : { status: 200, json: explanationToJson(explanation) };
         }),
     },
-    otherwise: onlyGet,
+    unsupportedMethod: onlyGet,
   };
 }
 
@@ -72,19 +72,19 @@ export function reportResources(reports: UnitReports, snapshots: Snapshots): rea
   /** Uses the machine named in the query, or else the one on which the unit is placed. */
   const respondWithReport = async (
     { unit, query }: ApiRequest,
-    report: (location: UnitPlace) => Promise<string | AsyncIterable<string> | undefined>,
-  ): Promise<Answer> => {
-    const job = (await snapshots.now()).jobs.get(unit);
-    if (job === undefined) return unitMissing;
+    report: (location: UnitLocation) => Promise<string | AsyncIterable<string> | undefined>,
+  ): Promise<ApiResponse> => {
+    const job = (await snapshots.fetch()).jobs.get(unit);
+    if (job === undefined) return unitNotFound;
     const machineId = query.get('machineID') ?? job.target;
     if (machineId !== undefined) {
       const text = await report({ unit, machineId });
       // Respond as for an unknown path, so that clients fall back to another way of reaching the
       // machine.
-      if (text === undefined) return refusal(404);
+      if (text === undefined) return errorResponse(404);
       return { status: 200, text: typeof text === 'string' ? text : Readable.from(text) };
     }
-    return refusal(
+    return errorResponse(
       409,
       job.requirements.isGlobal
         ? 'a global unit runs on many machines: specify one with machineID='
@@ -98,7 +98,7 @@ export function reportResources(reports: UnitReports, snapshots: Snapshots): rea
         GET: (request) =>
           respondWithReport(request, (location) => reports.status(location, request.signal)),
       },
-      otherwise: onlyGet,
+      unsupportedMethod: onlyGet,
     },
     {
       path: '/units/:unit/log',
@@ -107,13 +107,15 @@ export function reportResources(reports: UnitReports, snapshots: Snapshots): rea
           const { query, signal } = request;
           const lines = query.get('lines') ?? '10';
           if (!/^\d{1,9}$/.test(lines)) {
-            return Promise.resolve(refusal(400, `lines is not a number: ${JSON.stringify(lines)}`));
+            return Promise.resolve(
+              errorResponse(400, `lines is not a number: ${JSON.stringify(lines)}`),
+            );
           }
           const options = { lines: Number(lines), follow: query.get('follow') === 'true', signal };
           return respondWithReport(request, (location) => reports.log(location, options));
         },
       },
-      otherwise: onlyGet,
+      unsupportedMethod: onlyGet,
     },
   ];
 }

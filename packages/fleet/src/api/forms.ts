@@ -9,34 +9,34 @@ import type { MachineView, UnitView } from '../model/views.js';
 
 export type Json = Readonly<Record<string, unknown>>;
 
-export function unitForm({ name, file, ...unit }: UnitView): Json {
-  return withoutEmpty({
+export function unitToJson({ name, file, ...unit }: UnitView): Json {
+  return omitEmpty({
     currentState: unit.currentState,
     desiredState: unit.targetState,
     machineID: unit.machineId,
     name,
     options: file.options.map((option) =>
-      withoutEmpty({ name: option.name, section: option.section, value: option.value }),
+      omitEmpty({ name: option.name, section: option.section, value: option.value }),
     ),
   });
 }
 
 /** Returns undefined if `value` is not a valid unit. */
-export function readUnit(value: unknown): UnitView | undefined {
-  const json = object(value);
-  const options = readOptions(json?.['options']);
+export function unitFromJson(value: unknown): UnitView | undefined {
+  const json = asObject(value);
+  const options = optionsFromJson(json?.['options']);
   if (json === undefined || options === undefined) return undefined;
   return {
     name: asString(json['name']),
     file: unitFile(options),
-    targetState: readState(json['desiredState']) ?? 'inactive',
-    currentState: readState(json['currentState']) ?? 'inactive',
+    targetState: parseTargetState(json['desiredState']) ?? 'inactive',
+    currentState: parseTargetState(json['currentState']) ?? 'inactive',
     machineId: asString(json['machineID']) === '' ? undefined : asString(json['machineID']),
   };
 }
 
-export function stateForm(state: UnitState): Json {
-  return withoutEmpty({
+export function stateToJson(state: UnitState): Json {
+  return omitEmpty({
     hash: state.hash,
     machineID: state.machineId,
     name: state.unit,
@@ -46,8 +46,8 @@ export function stateForm(state: UnitState): Json {
   });
 }
 
-export function readUnitState(value: unknown): UnitState | undefined {
-  const json = object(value);
+export function unitStateFromJson(value: unknown): UnitState | undefined {
+  const json = asObject(value);
   if (json === undefined) return undefined;
   return {
     unit: asString(json['name']),
@@ -59,15 +59,15 @@ export function readUnitState(value: unknown): UnitState | undefined {
   };
 }
 
-export function machineForm({ id, metadata, publicIp }: MachineView): Json {
+export function machineToJson({ id, metadata, publicIp }: MachineView): Json {
   const pairs = [...metadata].sort(([a], [b]) => (a < b ? -1 : 1));
-  return withoutEmpty({ id, metadata: Object.fromEntries(pairs), primaryIP: publicIp });
+  return omitEmpty({ id, metadata: Object.fromEntries(pairs), primaryIP: publicIp });
 }
 
-export function readMachine(value: unknown): MachineView | undefined {
-  const json = object(value);
+export function machineFromJson(value: unknown): MachineView | undefined {
+  const json = asObject(value);
   if (json === undefined) return undefined;
-  const metadata = Object.entries(object(json['metadata']) ?? {});
+  const metadata = Object.entries(asObject(json['metadata']) ?? {});
   return {
     id: asString(json['id']),
     publicIp: asString(json['primaryIP']),
@@ -76,15 +76,15 @@ export function readMachine(value: unknown): MachineView | undefined {
 }
 
 /** An empty reason means that the unit can run on that machine. */
-export function explanationForm({ summary, machines }: Explanation): Json {
+export function explanationToJson({ summary, machines }: Explanation): Json {
   const reasons = [...machines].map(([id, reason]) => [id, reason ?? ''] as const);
   return { machines: Object.fromEntries(reasons), summary };
 }
 
-export function readExplanation(value: unknown): Explanation | undefined {
-  const json = object(value);
+export function explanationFromJson(value: unknown): Explanation | undefined {
+  const json = asObject(value);
   if (json === undefined) return undefined;
-  const reasons = Object.entries(object(json['machines']) ?? {});
+  const reasons = Object.entries(asObject(json['machines']) ?? {});
   const machines = reasons.map(
     ([id, reason]) => [id, reason === '' ? undefined : asString(reason)] as const,
   );
@@ -92,16 +92,16 @@ export function readExplanation(value: unknown): Explanation | undefined {
 }
 
 /** Returns undefined if `value` is not a valid target state. */
-export function readState(value: unknown): TargetState | undefined {
+export function parseTargetState(value: unknown): TargetState | undefined {
   return targetStates.find((state) => state === value);
 }
 
 /** Returns undefined if any option is invalid. A missing list counts as empty. */
-export function readOptions(value: unknown): readonly UnitOption[] | undefined {
+export function optionsFromJson(value: unknown): readonly UnitOption[] | undefined {
   if (value === undefined || value === null) return [];
   if (!Array.isArray(value)) return undefined;
   const options = value.map((item) => {
-    const json = object(item);
+    const json = asObject(item);
     const [section, name] = [asString(json?.['section']), asString(json?.['name'])];
     return section === '' || name === ''
       ? undefined
@@ -110,7 +110,7 @@ export function readOptions(value: unknown): readonly UnitOption[] | undefined {
   return options.every((option) => option !== undefined) ? options : undefined;
 }
 
-export function object(value: unknown): Json | undefined {
+export function asObject(value: unknown): Json | undefined {
   const isObject = typeof value === 'object' && value !== null && !Array.isArray(value);
   return isObject ? (value as Json) : undefined;
 }
@@ -119,7 +119,7 @@ function asString(value: unknown): string {
   return typeof value === 'string' ? value : '';
 }
 
-export function withoutEmpty(json: Json): Json {
+export function omitEmpty(json: Json): Json {
   const isEmpty = (value: unknown): boolean =>
     value === undefined ||
     value === '' ||

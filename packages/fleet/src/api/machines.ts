@@ -1,9 +1,9 @@
 // The API's machine resources, which list machines and change their metadata.
 import type { Registry } from '../registry/registry.js';
-import { machineForm, object, withoutEmpty } from './forms.js';
-import { pageOf } from './pages.js';
-import { readBody, refusal } from './resource.js';
-import type { Answer, ApiRequest, Resource } from './resource.js';
+import { machineToJson, asObject, omitEmpty } from './forms.js';
+import { paginate } from './pages.js';
+import { parseJsonBody, errorResponse } from './resource.js';
+import type { ApiResponse, ApiRequest, Resource } from './resource.js';
 import type { Snapshots } from './snapshots.js';
 
 export function machineResources(
@@ -11,16 +11,16 @@ export function machineResources(
   snapshots: Snapshots,
   pageLimit: number,
 ): readonly Resource[] {
-  const list = (request: ApiRequest): Promise<Answer> =>
-    snapshots.answer(request, ({ machines }) => {
-      const page = pageOf([...machines.values()], request.query, pageLimit);
-      if (typeof page === 'string') return refusal(400, page);
-      const json = { machines: page.items.map(machineForm), nextPageToken: page.next };
-      return { status: 200, json: withoutEmpty(json) };
+  const list = (request: ApiRequest): Promise<ApiResponse> =>
+    snapshots.respond(request, ({ machines }) => {
+      const page = paginate([...machines.values()], request.query, pageLimit);
+      if (typeof page === 'string') return errorResponse(400, page);
+      const json = { machines: page.items.map(machineToJson), nextPageToken: page.next };
+      return { status: 200, json: omitEmpty(json) };
     });
-  const patch = async ({ body }: ApiRequest): Promise<Answer> => {
+  const patch = async ({ body }: ApiRequest): Promise<ApiResponse> => {
     const changes = parseChanges(body);
-    if (typeof changes === 'string') return refusal(400, changes);
+    if (typeof changes === 'string') return errorResponse(400, changes);
     for (const { machineId, key, value } of changes) {
       await registry.setMachineMetadata(machineId, key, value);
     }
@@ -30,7 +30,7 @@ export function machineResources(
     {
       path: '/machines',
       methods: { GET: list, PATCH: patch },
-      otherwise: refusal(405, 'only GET and PATCH supported against this resource'),
+      unsupportedMethod: errorResponse(405, 'only GET and PATCH supported against this resource'),
     },
   ];
 }
@@ -44,7 +44,7 @@ type MetadataChange = {
 
 /** Returns all changes, or an error message for the first invalid one. */
 function parseChanges(body: string): readonly MetadataChange[] | string {
-  const parsed = readBody(body);
+  const parsed = parseJsonBody(body);
   if (typeof parsed === 'string') return `unable to decode body: ${parsed}`;
   if (!Array.isArray(parsed.value)) return 'unable to decode body: it is not a list of operations';
   const changes: MetadataChange[] = [];
@@ -57,7 +57,7 @@ function parseChanges(body: string): readonly MetadataChange[] | string {
 }
 
 function parseChange(operation: unknown): MetadataChange | string {
-  const { op, path, value } = object(operation) ?? {};
+  const { op, path, value } = asObject(operation) ?? {};
   if (op !== 'add' && op !== 'remove' && op !== 'replace') {
     return 'invalid op: expect add, remove, or replace';
   }
@@ -67,7 +67,7 @@ function parseChange(operation: unknown): MetadataChange | string {
   if (/^\.{0,2}$/.test(machineId) || /^\.{0,2}$/.test(key)) return 'machine metadata path invalid';
   if (op === 'remove') return { machineId, key, value: undefined };
   // fleet's documentation shows a string, but fleet itself expects an object with a `value` string.
-  const text = object(value)?.['value'] ?? value;
+  const text = asObject(value)?.['value'] ?? value;
   if (typeof text !== 'string' || text === '') {
     return 'invalid value: add and replace require a value';
   }

@@ -4,7 +4,7 @@
 export type Page<T> = { readonly items: readonly T[]; readonly next: string | undefined };
 
 /** Returns the page that the query requests, or an error message. The last page has no token. */
-export function pageOf<T>(
+export function paginate<T>(
   items: readonly T[],
   query: URLSearchParams,
   limit: number,

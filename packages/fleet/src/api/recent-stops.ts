@@ -18,7 +18,7 @@ export class RecentStops {
   }
 
   /** Records that a client has requested a new target state for the unit. */
-  note(
+  record(
     { name, targetState }: Pick<Job, 'name' | 'targetState'>,
     newTargetState: TargetState,
   ): void {
@@ -31,7 +31,7 @@ export class RecentStops {
   }
 
   /** Returns the unit as the reading client should see it, and uses up the first read. */
-  look(unit: UnitView): UnitView {
+  adjustForRead(unit: UnitView): UnitView {
     const untilMs = this.#untilMs.get(unit.name) ?? -Infinity;
     this.#untilMs.delete(unit.name);
     const isFirstRead = this.#clock.now() < untilMs;

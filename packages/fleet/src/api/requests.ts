@@ -3,7 +3,7 @@ import { Agent, request as httpRequest } from 'node:http';
 import type { IncomingMessage, RequestOptions } from 'node:http';
 import { Agent as TlsAgent, request as httpsRequest } from 'node:https';
 import { text } from 'node:stream/consumers';
-import { errorMessage, serverIdentity, systemErrorCode, unbracketed } from '@corral/kit';
+import { errorMessage, serverIdentityOptions, systemErrorCode, unbracketHost } from '@corral/kit';
 import type { ClientTls, DialMap } from '@corral/kit';
 import { FleetError } from '../model/errors.js';
 
@@ -15,7 +15,7 @@ export type ApiAddress =
       readonly tls: Partial<ClientTls>;
     };
 
-export type ApiAnswer = {
+export type BufferedResponse = {
   readonly status: number;
   /** The Age header, which gives the age of stale data in seconds. Undefined if the data is current. */
   readonly age: string | undefined;
@@ -31,12 +31,12 @@ export class ApiRequests {
   constructor(options: {
     readonly address: ApiAddress;
     /** Whether a stale response is better than none. */
-    readonly takesStale: boolean;
+    readonly acceptsStale: boolean;
     /** Receives a line for every request and response. */
     readonly trace: (text: string) => void;
   }) {
     this.#address = options.address;
-    this.#acceptsStale = options.takesStale;
+    this.#acceptsStale = options.acceptsStale;
     this.#trace = options.trace;
     const isSecure = 'url' in options.address && options.address.url.protocol === 'https:';
     this.#agent = isSecure ? new TlsAgent({ keepAlive: true }) : new Agent({ keepAlive: true });
@@ -52,7 +52,7 @@ export class ApiRequests {
    * Rejects with FleetError E_FLEET_API if there is no response. Takes no abort signal, because the
    * request is short and may be needed to clean up an interrupted operation.
    */
-  async exchange(method: string, path: string, body?: unknown): Promise<ApiAnswer> {
+  async exchange(method: string, path: string, body?: unknown): Promise<BufferedResponse> {
     const response = await this.open(method, path, { body });
     const { statusCode: status = 0, headers } = response;
     return { status, age: headers.age, body: await text(response) };
@@ -99,7 +99,7 @@ export class ApiRequests {
     const address = this.#address;
     if ('socketPath' in address) return httpRequest({ ...options, ...address });
     const { url, dialMap, tls } = address;
-    const hostname = unbracketed(url.hostname);
+    const hostname = unbracketHost(url.hostname);
     const base = url.pathname.replace(/\/$/, '');
     const { ca, cert, key, ciphers } = tls;
     const requestOptions = {
@@ -115,7 +115,7 @@ export class ApiRequests {
       cert,
       key,
       ciphers,
-      ...serverIdentity(hostname),
+      ...serverIdentityOptions(hostname),
     });
   }
 

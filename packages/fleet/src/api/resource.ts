@@ -13,12 +13,12 @@ export type ApiRequest = {
   /** One entry per Content-Type header line. */
   readonly contentTypes: readonly string[];
   /** Whether the client accepts stale data if current data is unavailable. */
-  readonly takesStale: boolean;
+  readonly acceptsStale: boolean;
   /** Aborts when the client disconnects. */
   readonly signal: AbortSignal;
 };
 
-export type Answer = {
+export type ApiResponse = {
   readonly status: number;
   readonly json?: Json;
   readonly text?: string | Readable;
@@ -27,18 +27,20 @@ export type Answer = {
 
 export type Resource = {
   readonly path: string;
-  readonly methods: Readonly<Partial<Record<Method, (request: ApiRequest) => Promise<Answer>>>>;
+  readonly methods: Readonly<
+    Partial<Record<Method, (request: ApiRequest) => Promise<ApiResponse>>>
+  >;
   /** The response to all other methods. */
-  readonly otherwise: Answer;
+  readonly unsupportedMethod: ApiResponse;
 };
 
 /** An error in the format of Google's API libraries, which fleet's clients use. */
-export function refusal(status: number, message = ''): Answer {
+export function errorResponse(status: number, message = ''): ApiResponse {
   return { status, json: { error: { code: status, message } } };
 }
 
 /** Returns the parsed JSON, or an error message. */
-export function readBody(text: string): { readonly value: unknown } | string {
+export function parseJsonBody(text: string): { readonly value: unknown } | string {
   try {
     return { value: JSON.parse(text) as unknown };
   } catch (error) {

@@ -2,7 +2,7 @@
 // listen where clients expect it, usually on a Unix socket.
 import type { ServerResponse } from 'node:http';
 import type { Clock, Logger } from '@corral/kit';
-import { describeLimit, errorMessage, schemaless } from '@corral/kit';
+import { describeLimit, errorMessage, noSchemaController } from '@corral/kit';
 import fastify from 'fastify';
 import type { FastifyError, FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { Registry } from '../registry/registry.js';
@@ -11,8 +11,8 @@ import { explainResource, reportResources, startResources } from './extensions.j
 import type { UnitReports } from './extensions.js';
 import { machineResources } from './machines.js';
 import { RecentStops } from './recent-stops.js';
-import { refusal } from './resource.js';
-import type { Answer, ApiRequest, Method, Resource } from './resource.js';
+import { errorResponse } from './resource.js';
+import type { ApiResponse, ApiRequest, Method, Resource } from './resource.js';
 import { Snapshots } from './snapshots.js';
 import { stateResources } from './states.js';
 import { isUnavailable } from './unavailable.js';
@@ -45,7 +45,7 @@ export function createFleetApi(options: FleetApiOptions): FastifyInstance {
   const app = createApp(options);
   const snapshots = new Snapshots({ registry, clock });
   const resources = [
-    { path: '', methods: {}, otherwise: refusal(405) },
+    { path: '', methods: {}, unsupportedMethod: errorResponse(405) },
     ...unitResources(registry, snapshots, new RecentStops(clock), pageLimit),
     ...stateResources(snapshots, pageLimit),
     ...machineResources(registry, snapshots, pageLimit),
@@ -57,7 +57,7 @@ export function createFleetApi(options: FleetApiOptions): FastifyInstance {
     explainResource(snapshots),
     ...(reports === undefined ? [] : reportResources(reports, snapshots)),
   ]);
-  app.all('/', (_request, reply) => send(reply, refusal(405)));
+  app.all('/', (_request, reply) => send(reply, errorResponse(405)));
   if (metrics !== undefined) {
     app.get('/metrics', async (_request, reply) =>
       reply.type('text/plain; version=0.0.4').send(await metrics()),
@@ -86,13 +86,14 @@ function createApp({
   logger,
 }: Pick<FleetApiOptions, 'version' | 'logger'>): FastifyInstance {
   const app = fastify({
-    schemaController: schemaless,
+    schemaController: noSchemaController,
     bodyLimit: bodyBytesMax,
     exposeHeadRoutes: false,
     forceCloseConnections: true,
     // Let overlong names through, so that they get the error message for invalid names.
     routerOptions: { maxParamLength: 16_384 },
-    frameworkErrors: (error, _request, reply) => void send(reply, refusal(400, error.message)),
+    frameworkErrors: (error, _request, reply) =>
+      void send(reply, errorResponse(400, error.message)),
   });
   app.removeAllContentTypeParsers();
   app.addContentTypeParser('*', { parseAs: 'string' }, (_request, body, done) => done(null, body));
@@ -100,17 +101,20 @@ function createApp({
     reply.header('Server', `fleetd/${version}`);
     done();
   });
-  app.setNotFoundHandler((_request, reply) => send(reply, refusal(404)));
+  app.setNotFoundHandler((_request, reply) => send(reply, errorResponse(404)));
   app.setErrorHandler((error: FastifyError, request, reply) => {
-    if (error.statusCode === 413) return send(reply, refusal(413, tooLargeMessage));
+    if (error.statusCode === 413) return send(reply, errorResponse(413, tooLargeMessage));
     if (error.statusCode !== undefined && error.statusCode < 500) {
-      return send(reply, refusal(error.statusCode, error.message));
+      return send(reply, errorResponse(error.statusCode, error.message));
     }
     const { method, url } = request;
     logger.warn('could not handle a request', { method, url, error: errorMessage(error) });
-    if (!isUnavailable(error)) return send(reply, refusal(500));
+    if (!isUnavailable(error)) return send(reply, errorResponse(500));
     const reason = errorMessage(error);
-    return send(reply, refusal(503, `fleet server unable to communicate with etcd: ${reason}`));
+    return send(
+      reply,
+      errorResponse(503, `fleet server unable to communicate with etcd: ${reason}`),
+    );
   });
   return app;
 }
@@ -120,11 +124,11 @@ function registerResources(
   prefix: string,
   resources: readonly Resource[],
 ): void {
-  for (const { path, methods, otherwise: unsupportedMethod } of resources) {
+  for (const { path, methods, unsupportedMethod } of resources) {
     app.all(`${prefix}${path}`, async (request, reply) => {
       const handler = methods[request.method as Method];
       // A trailing slash yields an empty unit name.
-      if ((request.params as { unit?: string }).unit === '') return send(reply, refusal(404));
+      if ((request.params as { unit?: string }).unit === '') return send(reply, errorResponse(404));
       return send(
         reply,
         handler === undefined ? unsupportedMethod : await handler(toApiRequest(request, reply)),
@@ -140,7 +144,7 @@ function toApiRequest(request: FastifyRequest, reply: FastifyReply): ApiRequest 
     query: new URLSearchParams(request.url.split(/\?(.*)/s)[1] ?? ''),
     body: typeof body === 'string' ? body : '',
     contentTypes: raw.headersDistinct['content-type'] ?? [],
-    takesStale: /\bmax-stale\b/.test(headers['cache-control'] ?? ''),
+    acceptsStale: /\bmax-stale\b/.test(headers['cache-control'] ?? ''),
     signal: abortOnClose(reply.raw),
   };
 }
@@ -151,7 +155,10 @@ function abortOnClose(response: ServerResponse): AbortSignal {
   return controller.signal;
 }
 
-function send(reply: FastifyReply, { status, json, text, headers = {} }: Answer): FastifyReply {
+function send(
+  reply: FastifyReply,
+  { status, json, text, headers = {} }: ApiResponse,
+): FastifyReply {
   reply.code(status).headers(headers);
   if (text !== undefined) return reply.type('text/plain; charset=utf-8').send(text);
   if (json === undefined) return reply.send();

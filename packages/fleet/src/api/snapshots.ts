@@ -3,13 +3,13 @@
 import type { Clock } from '@corral/kit';
 import type { Registry } from '../registry/registry.js';
 import type { Snapshot } from '../model/snapshot.js';
-import type { ApiRequest, Answer } from './resource.js';
+import type { ApiRequest, ApiResponse } from './resource.js';
 import { isUnavailable } from './unavailable.js';
 
 export class Snapshots {
   readonly #registry: Pick<Registry, 'snapshot'>;
   readonly #clock: Clock;
-  #last: { readonly snapshot: Snapshot; readonly at: number } | undefined;
+  #last: { readonly snapshot: Snapshot; readonly takenAtMs: number } | undefined;
 
   constructor(options: { readonly registry: Pick<Registry, 'snapshot'>; readonly clock: Clock }) {
     this.#registry = options.registry;
@@ -17,22 +17,22 @@ export class Snapshots {
   }
 
   /** Takes a new snapshot. Rejects if the registry does. */
-  async now(): Promise<Snapshot> {
+  async fetch(): Promise<Snapshot> {
     const snapshot = await this.#registry.snapshot();
-    this.#last = { snapshot, at: this.#clock.now() };
+    this.#last = { snapshot, takenAtMs: this.#clock.now() };
     return snapshot;
   }
 
   /** A response built from a stale snapshot has an Age header in seconds. (RFC 9111, 5.1) */
-  async answer(
+  async respond(
     request: ApiRequest,
-    buildResponse: (snapshot: Snapshot) => Answer | Promise<Answer>,
-  ): Promise<Answer> {
+    buildResponse: (snapshot: Snapshot) => ApiResponse | Promise<ApiResponse>,
+  ): Promise<ApiResponse> {
     try {
-      return await buildResponse(await this.now());
+      return await buildResponse(await this.fetch());
     } catch (error) {
-      if (!request.takesStale || this.#last === undefined || !isUnavailable(error)) throw error;
-      const { snapshot, at: takenAtMs } = this.#last;
+      if (!request.acceptsStale || this.#last === undefined || !isUnavailable(error)) throw error;
+      const { snapshot, takenAtMs } = this.#last;
       const age = Math.ceil((this.#clock.now() - takenAtMs) / 1_000);
       return { ...(await buildResponse(snapshot)), headers: { Age: String(age) } };
     }

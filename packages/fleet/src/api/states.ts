@@ -1,21 +1,21 @@
 // The API's resources for the systemd states of units.
 import type { Snapshot, UnitState } from '../model/snapshot.js';
 import { allStates } from '../model/views.js';
-import { stateForm, withoutEmpty } from './forms.js';
-import { pageOf } from './pages.js';
-import { refusal } from './resource.js';
+import { stateToJson, omitEmpty } from './forms.js';
+import { paginate } from './pages.js';
+import { errorResponse } from './resource.js';
 import type { Resource } from './resource.js';
 import type { Snapshots } from './snapshots.js';
-import { unitMissing } from './units.js';
+import { unitNotFound } from './units.js';
 
 export function stateResources(snapshots: Snapshots, pageLimit: number): readonly Resource[] {
-  const onlyGet = refusal(405, 'only GET supported against this resource');
+  const onlyGet = errorResponse(405, 'only GET supported against this resource');
   return [
     {
       path: '/state',
       methods: {
         GET: (request) =>
-          snapshots.answer(request, (snapshot) => {
+          snapshots.respond(request, (snapshot) => {
             const { query } = request;
             const matchesFilter = (key: string, value: string): boolean =>
               [null, '', value].includes(query.get(key));
@@ -23,26 +23,26 @@ export function stateResources(snapshots: Snapshots, pageLimit: number): readonl
               ({ unit, machineId }) =>
                 matchesFilter('unitName', unit) && matchesFilter('machineID', machineId),
             );
-            const page = pageOf(states, query, pageLimit);
-            if (typeof page === 'string') return refusal(400, page);
-            const json = { nextPageToken: page.next, states: page.items.map(stateForm) };
-            return { status: 200, json: withoutEmpty(json) };
+            const page = paginate(states, query, pageLimit);
+            if (typeof page === 'string') return errorResponse(400, page);
+            const json = { nextPageToken: page.next, states: page.items.map(stateToJson) };
+            return { status: 200, json: omitEmpty(json) };
           }),
       },
-      otherwise: onlyGet,
+      unsupportedMethod: onlyGet,
     },
     {
       path: '/state/:unit',
       methods: {
         GET: (request) =>
-          snapshots.answer(request, (snapshot) => {
+          snapshots.respond(request, (snapshot) => {
             const state = findUnitState(snapshot, request.unit);
-            if (state !== undefined) return { status: 200, json: stateForm(state) };
+            if (state !== undefined) return { status: 200, json: stateToJson(state) };
             // fleetctl 1.0 polls this while a unit is starting, and crashes on a 404.
-            return snapshot.jobs.has(request.unit) ? { status: 200, json: {} } : unitMissing;
+            return snapshot.jobs.has(request.unit) ? { status: 200, json: {} } : unitNotFound;
           }),
       },
-      otherwise: onlyGet,
+      unsupportedMethod: onlyGet,
     },
   ];
 }

@@ -7,14 +7,14 @@ import { unitNameProblem } from '../model/unit-name.js';
 import { unitFile } from '../model/unit-text.js';
 import type { UnitOption } from '../model/unit-text.js';
 import { unitView, unitViews } from '../model/views.js';
-import { object, readOptions, readState, unitForm, withoutEmpty } from './forms.js';
-import { pageOf } from './pages.js';
+import { asObject, optionsFromJson, parseTargetState, unitToJson, omitEmpty } from './forms.js';
+import { paginate } from './pages.js';
 import type { RecentStops } from './recent-stops.js';
-import { readBody, refusal } from './resource.js';
-import type { Answer, ApiRequest, Resource } from './resource.js';
+import { parseJsonBody, errorResponse } from './resource.js';
+import type { ApiResponse, ApiRequest, Resource } from './resource.js';
 import type { Snapshots } from './snapshots.js';
 
-export const unitMissing = refusal(404, 'unit does not exist');
+export const unitNotFound = errorResponse(404, 'unit does not exist');
 
 export function unitResources(
   registry: Pick<Registry, 'createUnit' | 'setTargetState' | 'destroyUnit'>,
@@ -22,24 +22,24 @@ export function unitResources(
   stops: RecentStops,
   pageLimit: number,
 ): readonly Resource[] {
-  const list = (request: ApiRequest): Promise<Answer> =>
-    snapshots.answer(request, (snapshot) => {
-      const page = pageOf(unitViews(snapshot), request.query, pageLimit);
-      if (typeof page === 'string') return refusal(400, page);
-      const units = page.items.map(unitForm);
-      return { status: 200, json: withoutEmpty({ nextPageToken: page.next, units }) };
+  const list = (request: ApiRequest): Promise<ApiResponse> =>
+    snapshots.respond(request, (snapshot) => {
+      const page = paginate(unitViews(snapshot), request.query, pageLimit);
+      if (typeof page === 'string') return errorResponse(400, page);
+      const units = page.items.map(unitToJson);
+      return { status: 200, json: omitEmpty({ nextPageToken: page.next, units }) };
     });
-  const get = (request: ApiRequest): Promise<Answer> =>
-    snapshots.answer(request, (snapshot) => {
+  const get = (request: ApiRequest): Promise<ApiResponse> =>
+    snapshots.respond(request, (snapshot) => {
       const job = snapshot.jobs.get(request.unit);
-      if (job === undefined) return unitMissing;
-      return { status: 200, json: unitForm(stops.look(unitView(snapshot, job))) };
+      if (job === undefined) return unitNotFound;
+      return { status: 200, json: unitToJson(stops.adjustForRead(unitView(snapshot, job))) };
     });
   return [
     {
       path: '/units',
       methods: { GET: list },
-      otherwise: refusal(405, 'only GET supported against this resource'),
+      unsupportedMethod: errorResponse(405, 'only GET supported against this resource'),
     },
     {
       path: '/units/:unit',
@@ -47,9 +47,12 @@ export function unitResources(
         GET: get,
         PUT: (request) => put(request, registry, snapshots, stops),
         DELETE: async ({ unit }) =>
-          (await registry.destroyUnit(unit)) ? { status: 204 } : unitMissing,
+          (await registry.destroyUnit(unit)) ? { status: 204 } : unitNotFound,
       },
-      otherwise: refusal(405, 'only GET, PUT and DELETE supported against this resource'),
+      unsupportedMethod: errorResponse(
+        405,
+        'only GET, PUT and DELETE supported against this resource',
+      ),
     },
   ];
 }
@@ -60,29 +63,29 @@ async function put(
   registry: Pick<Registry, 'createUnit' | 'setTargetState'>,
   snapshots: Snapshots,
   stops: RecentStops,
-): Promise<Answer> {
+): Promise<ApiResponse> {
   const update = parseUnitUpdate(request);
   if ('status' in update) return update;
   const { options, targetState } = update;
   const name = request.unit;
-  const job = (await snapshots.now()).jobs.get(name);
+  const job = (await snapshots.fetch()).jobs.get(name);
   if (job === undefined && options.length === 0) {
-    return refusal(409, 'unit does not exist and options field empty');
+    return errorResponse(409, 'unit does not exist and options field empty');
   }
   const hasNewText = options.length > 0 && unitFile(options).hash !== job?.file.hash;
   if (!hasNewText && targetState === undefined) {
-    return refusal(409, 'must provide DesiredState to update existing unit');
+    return errorResponse(409, 'must provide DesiredState to update existing unit');
   }
   try {
     if (hasNewText) {
       await registry.createUnit({ name, options, targetState: targetState ?? 'inactive' });
       return { status: 201 };
     }
-    if (job !== undefined && targetState !== undefined) stops.note(job, targetState);
+    if (job !== undefined && targetState !== undefined) stops.record(job, targetState);
     const exists = await registry.setTargetState(name, targetState ?? 'inactive');
-    return exists ? { status: 204 } : unitMissing;
+    return exists ? { status: 204 } : unitNotFound;
   } catch (error) {
-    if (error instanceof FleetError) return refusal(400, error.message);
+    if (error instanceof FleetError) return errorResponse(400, error.message);
     throw error;
   }
 }
@@ -93,34 +96,38 @@ type UnitUpdate = {
 };
 
 /** Returns the parsed body of a PUT, or an error response. */
-function parseUnitUpdate({ unit, body, contentTypes }: ApiRequest): UnitUpdate | Answer {
+function parseUnitUpdate({ unit, body, contentTypes }: ApiRequest): UnitUpdate | ApiResponse {
   const [contentType] = contentTypes;
   if (contentType === undefined || contentTypes.length > 1) {
-    return refusal(415, `expected 1 Content-Type, got ${contentTypes.length}`);
+    return errorResponse(415, `expected 1 Content-Type, got ${contentTypes.length}`);
   }
   if (contentType.split(';')[0]?.trim() !== 'application/json') {
-    return refusal(415, 'only acceptable Content-Type is application/json');
+    return errorResponse(415, 'only acceptable Content-Type is application/json');
   }
-  const decodeError = (reason: string): Answer => refusal(400, `unable to decode body: ${reason}`);
-  const parsed = readBody(body);
+  const decodeError = (reason: string): ApiResponse =>
+    errorResponse(400, `unable to decode body: ${reason}`);
+  const parsed = parseJsonBody(body);
   if (typeof parsed === 'string') return decodeError(parsed);
-  const json = object(parsed.value);
+  const json = asObject(parsed.value);
   if (json === undefined) return decodeError('it is not an object');
   const { name = '', desiredState = '' } = json;
   if (name !== '' && name !== unit) {
     const [inUrl, inBody] = [JSON.stringify(unit), JSON.stringify(name)];
-    return refusal(400, `name in URL ${inUrl} differs from unit name in request body ${inBody}`);
+    return errorResponse(
+      400,
+      `name in URL ${inUrl} differs from unit name in request body ${inBody}`,
+    );
   }
   const problem = unitNameProblem(unit);
-  if (problem !== undefined) return refusal(400, problem);
-  const options = readOptions(json['options']);
+  if (problem !== undefined) return errorResponse(400, problem);
+  const options = optionsFromJson(json['options']);
   if (options === undefined) {
     return decodeError('options must be a list of objects with section, name and value');
   }
-  const targetState = readState(desiredState);
+  const targetState = parseTargetState(desiredState);
   if (targetState === undefined && desiredState !== '') {
     const validStates = targetStates.join(', ');
-    return refusal(
+    return errorResponse(
       400,
       `invalid desiredState ${JSON.stringify(desiredState)}: must be one of ${validStates}`,
     );

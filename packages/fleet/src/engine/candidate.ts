@@ -45,10 +45,10 @@ export class Candidate {
     const conflictingPeer = this.#relations.contradiction(job.name);
     if (conflictingPeer !== undefined)
       return `it needs ${conflictingPeer}, but also conflicts with it`;
-    const conflict = this.placed.conflict(job) ?? this.globals.conflict(job);
+    const conflict = this.placed.findConflict(job) ?? this.globals.findConflict(job);
     if (conflict !== undefined) return `it conflicts with ${conflict}`;
     // Global units are never replaced, because they have no other machine to move to.
-    const replacer = job.requirements.isGlobal ? undefined : this.placed.replacer(job);
+    const replacer = job.requirements.isGlobal ? undefined : this.placed.findReplacer(job);
     return replacer === undefined ? undefined : `${replacer} replaces it`;
   }
 }

@@ -1,8 +1,8 @@
 // Computes the leading engine's tasks, as a pure function of the cluster, the time and the engine's
 // memory.
 import type { Assignments } from '../model/snapshot.js';
-import { whyUnplaced } from './explain.js';
-import { whyInDoubt } from './memory.js';
+import { explainUnplaced } from './explain.js';
+import { findHoldReason } from './memory.js';
 import type { MemoryOptions } from './memory.js';
 import { placeUnits } from './placement.js';
 
@@ -11,7 +11,7 @@ export type Task =
       readonly kind: 'remove';
       readonly unit: string;
       readonly machineId: string;
-      readonly why: string;
+      readonly reason: string;
     }
   | { readonly kind: 'place'; readonly unit: string; readonly machineId: string };
 
@@ -26,20 +26,20 @@ export type Decision = {
   /** For each unit that should run but fits on no machine, the reason. */
   readonly unplaced: ReadonlyMap<string, string>;
   /** The reason why units stay placed on machines that are gone. Undefined if there are no such units. */
-  readonly keeping: string | undefined;
+  readonly holdReason: string | undefined;
 };
 
 export function decide(cluster: Assignments, options: DecisionOptions): Decision {
-  const holdReason = whyInDoubt(cluster, options);
+  const holdReason = findHoldReason(cluster, options);
   const placement = placeUnits(cluster, () => holdReason !== undefined);
-  const { targets, left: evictions } = placement;
+  const { targets, evictions } = placement;
   const jobs = [...cluster.jobs.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
   const removals = jobs.flatMap(({ name, target }): readonly Task[] => {
     if (target === undefined || targets.get(name) === target) return [];
     const isLost = !cluster.machines.has(target);
     const reason =
       evictions.get(name) ?? (isLost ? 'its machine is gone' : 'its target state is inactive');
-    return [{ kind: 'remove', unit: name, machineId: target, why: reason }];
+    return [{ kind: 'remove', unit: name, machineId: target, reason }];
   });
   const additions = jobs.flatMap(({ name, target }): readonly Task[] => {
     const machineId = targets.get(name);
@@ -50,8 +50,11 @@ export function decide(cluster: Assignments, options: DecisionOptions): Decision
   return {
     tasks: [...removals, ...additions],
     unplaced: new Map(
-      [...placement.unplaced].map(([name, job]) => [name, whyUnplaced(job, cluster, placement)]),
+      [...placement.unplaced].map(([name, job]) => [
+        name,
+        explainUnplaced(job, cluster, placement),
+      ]),
     ),
-    keeping: isHolding ? holdReason : undefined,
+    holdReason: isHolding ? holdReason : undefined,
   };
 }

@@ -1,16 +1,16 @@
 // The engine of one machine. One engine in the cluster is the leader and places units. The others
 // wait for its lease to expire, and track the cluster so that they can take over immediately.
-import { Rounds } from '@corral/kit';
+import { PeriodicTask } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import type { ClusterView } from '../registry/cluster-view.js';
 import type { Placements } from '../registry/placements.js';
-import { isLong } from '../model/outage.js';
+import { isLongOutage } from '../model/outage.js';
 import type { Assignments } from '../model/snapshot.js';
 import { decide } from './decide.js';
 import type { Decision, Task } from './decide.js';
 import type { Leadership } from './leadership.js';
-import { remember } from './memory.js';
-import type { Memory } from './memory.js';
+import { updateMemory } from './memory.js';
+import type { EngineMemory } from './memory.js';
 import { EngineMetrics } from './metrics.js';
 
 export type EngineOptions = {
@@ -30,9 +30,9 @@ const parallelTasks = 16;
 export class Engine {
   readonly metrics = new EngineMetrics();
   readonly #options: EngineOptions;
-  readonly #reconcileTask: Rounds;
+  readonly #reconcileTask: PeriodicTask;
   readonly #unsubscribeView: () => void;
-  #memory: Memory = { storeSinceMs: 0, seenMs: new Map() };
+  #memory: EngineMemory = { storeSinceMs: 0, lastSeenMs: new Map() };
   /**
    * When the store last responded, on both clocks, because only the monotonic one stops while the
    * machine is suspended.
@@ -48,7 +48,7 @@ export class Engine {
   constructor(options: EngineOptions) {
     this.#options = options;
     const { clock, intervalMs, agentTtlMs, leadership, view, logger } = options;
-    this.#reconcileTask = new Rounds({
+    this.#reconcileTask = new PeriodicTask({
       // A longer period would look like a store outage.
       clock,
       periodMs: Math.min(intervalMs, agentTtlMs / 4),
@@ -80,7 +80,7 @@ export class Engine {
     this.#recordStoreResponse();
     if (leadership.isLeading !== this.#wasLeading) {
       this.#wasLeading = leadership.isLeading;
-      this.metrics.leads(this.#wasLeading ? clock.wallTime() : undefined);
+      this.metrics.setLeaderSince(this.#wasLeading ? clock.wallTime() : undefined);
       logger.info(
         this.#wasLeading ? 'this engine is the leader' : 'this engine is no longer the leader',
       );
@@ -88,9 +88,9 @@ export class Engine {
     const cluster = view.latest;
     if (cluster === undefined) return;
     const options = { nowMs: clock.now(), memory: this.#memory, agentTtlMs };
-    this.#memory = remember(cluster, options);
+    this.#memory = updateMemory(cluster, options);
     if (!leadership.isLeading || cluster === this.#settledCluster) return;
-    await this.metrics.round(clock, () => this.#schedule(cluster));
+    await this.metrics.measureRound(clock, () => this.#schedule(cluster));
   }
 
   async #schedule(cluster: Assignments): Promise<void> {
@@ -100,7 +100,7 @@ export class Engine {
     this.#logDecision(decision);
     const isDone = await this.#runTasks(decision.tasks);
     // A hold expires with time, without any change to the cluster, so a held cluster is not settled.
-    this.#settledCluster = isDone && decision.keeping === undefined ? cluster : undefined;
+    this.#settledCluster = isDone && decision.holdReason === undefined ? cluster : undefined;
   }
 
   async #runTasks(tasks: readonly Task[]): Promise<boolean> {
@@ -112,7 +112,7 @@ export class Engine {
         await Promise.all(
           tasksOfKind
             .slice(offset, offset + parallelTasks)
-            .map((task) => this.metrics.task(task.kind, () => this.#runTask(task))),
+            .map((task) => this.metrics.measureTask(task.kind, () => this.#runTask(task))),
         );
       }
     }
@@ -126,7 +126,7 @@ export class Engine {
       if (await placements.place(unit, machineId))
         logger.info('placed a unit', { unit, machineId });
     } else if (await placements.remove(unit, machineId)) {
-      logger.info('removed a unit from its machine', { unit, machineId, why: task.why });
+      logger.info('removed a unit from its machine', { unit, machineId, why: task.reason });
     }
   }
 
@@ -138,12 +138,12 @@ export class Engine {
       wallMs - this.#lastResponse.wallMs,
     );
     this.#lastResponse = { nowMs, wallMs };
-    if (!isLong(silenceMs, agentTtlMs)) return;
+    if (!isLongOutage(silenceMs, agentTtlMs)) return;
     this.#memory = { ...this.#memory, storeSinceMs: nowMs };
     view.refresh();
   }
 
-  #logDecision({ keeping: holdReason, unplaced }: Decision): void {
+  #logDecision({ holdReason, unplaced }: Decision): void {
     const { logger } = this.#options;
     if (holdReason !== undefined && holdReason !== this.#holdReason) {
       logger.warn('units stay placed on machines that are gone', { why: holdReason });

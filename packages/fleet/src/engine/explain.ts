@@ -38,7 +38,7 @@ export function explainUnit(
 }
 
 /** Explains in one sentence why a unit that should run has no machine. */
-export function whyUnplaced(job: Job, cluster: Cluster, placement: Placement): string {
+export function explainUnplaced(job: Job, cluster: Cluster, placement: Placement): string {
   const reasons = new Map<string, string[]>();
   for (const candidate of placement.candidates) {
     const reason =
@@ -74,7 +74,7 @@ function summarize(job: Job, { snapshot, placement, machines }: SummaryInput): s
     const machineCount = [...machines.values()].filter((reason) => reason === undefined).length;
     return `it is global, and runs on ${machineCount} of ${machines.size} machines`;
   }
-  if (placement.unplaced.has(job.name)) return whyUnplaced(job, snapshot, placement);
+  if (placement.unplaced.has(job.name)) return explainUnplaced(job, snapshot, placement);
   if (target !== undefined && !snapshot.machines.has(target)) {
     return (
       `it is on ${shortId(target)}, which is gone. It moves once the engine is sure of that: not right ` +

@@ -59,7 +59,7 @@ export class Leadership {
     const untilMs = this.#clock.now() + this.#ttlMs;
     const isNewest = (await this.#keys.agreeOnVersion(engineVersion)) <= engineVersion;
     const lease = { machineId: this.#machineId, version: engineVersion, ttlMs: this.#ttlMs };
-    this.#leaseIndex = isNewest ? await this.#keys.take(lease, previousIndex) : undefined;
+    this.#leaseIndex = isNewest ? await this.#keys.acquire(lease, previousIndex) : undefined;
     if (this.#leaseIndex !== undefined) this.#untilMs = untilMs;
     return this.#leaseIndex !== undefined;
   }

@@ -1,5 +1,5 @@
 // The engine's metrics, under fleet's metric names.
-import { Counter, Durations, doublingBounds, renderFamily } from '@corral/kit';
+import { Counter, DurationHistogram, exponentialBuckets, renderFamily } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import type { Task } from './decide.js';
 
@@ -8,18 +8,18 @@ export class EngineMetrics {
   readonly #failedTasks = new Counter('fleet_engine_task_failure_count_total');
   readonly #rounds = new Counter('fleet_engine_reconcile_count_total').fromZero();
   readonly #failedRounds = new Counter('fleet_engine_reconcile_failure_count_total').fromZero();
-  readonly #durations = new Durations(
-    doublingBounds(0.001, 14),
+  readonly #durations = new DurationHistogram(
+    exponentialBuckets(0.001, 14),
     'fleet_engine_reconcile_duration_second',
   );
   /** The wall-clock time at which this engine became the leader, or 0 while it is not. */
   #leaderSinceMs = 0;
 
-  leads(sinceMs: number | undefined): void {
+  setLeaderSince(sinceMs: number | undefined): void {
     this.#leaderSinceMs = sinceMs ?? 0;
   }
 
-  async round(clock: Clock, work: () => Promise<void>): Promise<void> {
+  async measureRound(clock: Clock, work: () => Promise<void>): Promise<void> {
     const startMs = clock.now();
     this.#rounds.add();
     try {
@@ -32,7 +32,7 @@ export class EngineMetrics {
     }
   }
 
-  async task(kind: Task['kind'], work: () => Promise<void>): Promise<void> {
+  async measureTask(kind: Task['kind'], work: () => Promise<void>): Promise<void> {
     const labels = `type="${kind}"`;
     this.#tasks.add(labels);
     try {

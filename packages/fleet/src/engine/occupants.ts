@@ -47,7 +47,7 @@ export class Occupants {
   }
 
   /** Returns a unit here that conflicts with `job`. Either of the two may declare the conflict. */
-  conflict(job: Job): string | undefined {
+  findConflict(job: Job): string | undefined {
     for (const { text } of job.requirements.conflicts) {
       const conflicting = findOther(this.#unitsMatching.get(text), job.name);
       if (conflicting !== undefined) return conflicting;
@@ -60,7 +60,7 @@ export class Occupants {
   }
 
   /** Returns a unit here that displaces `job` through `Replaces=`. */
-  replacer(job: Job): string | undefined {
+  findReplacer(job: Job): string | undefined {
     return this.#relations.replacers(job.name).find((name) => this.has(name));
   }
 }

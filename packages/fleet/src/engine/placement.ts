@@ -18,7 +18,7 @@ export type Placement = {
   /** The units that should run but fit on no machine, by name. */
   readonly unplaced: ReadonlyMap<string, Job>;
   /** For each evicted unit, the reason why it could not stay on its machine. */
-  readonly left: ReadonlyMap<string, string>;
+  readonly evictions: ReadonlyMap<string, string>;
 };
 
 /**
@@ -55,7 +55,7 @@ export function placeUnits(cluster: Cluster, isKept: (machineId: string) => bool
   for (const { machine, placed } of candidates) {
     for (const { name } of placed.jobs()) targets.set(name, machine.id);
   }
-  return { candidates, targets, unplaced, left: evictions };
+  return { candidates, targets, unplaced, evictions };
 }
 
 /** Whether the unit should be on some machine. A template cannot run, only its instances can. */
@@ -108,15 +108,15 @@ function placeGroup(group: readonly Job[], candidates: readonly Candidate[]): Re
       const unitCount = candidate.size;
       const added = tryPlace(remaining, candidate);
       for (const job of added) candidate.placed.remove(job);
-      return { candidate, joined: added, units: unitCount };
+      return { candidate, added, unitCount };
     });
     const best = offers.reduce<(typeof offers)[number] | undefined>(
       (bestSoFar, offer) =>
         bestSoFar === undefined || isBetterOffer(offer, bestSoFar) ? offer : bestSoFar,
       undefined,
     );
-    if (best === undefined || best.joined.length === 0) break;
-    for (const job of best.joined) {
+    if (best === undefined || best.added.length === 0) break;
+    for (const job of best.added) {
       best.candidate.placed.add(job);
       placedJobs.add(job);
     }
@@ -124,11 +124,11 @@ function placeGroup(group: readonly Job[], candidates: readonly Candidate[]): Re
   return placedJobs;
 }
 
-type Offer = { readonly joined: readonly Job[]; readonly units: number };
+type Offer = { readonly added: readonly Job[]; readonly unitCount: number };
 
 function isBetterOffer(offer: Offer, other: Offer): boolean {
-  if (offer.joined.length !== other.joined.length) return offer.joined.length > other.joined.length;
-  return offer.units < other.units;
+  if (offer.added.length !== other.added.length) return offer.added.length > other.added.length;
+  return offer.unitCount < other.unitCount;
 }
 
 /** Places on the candidate those units of a group that fit, each together with the peers that it needs. */

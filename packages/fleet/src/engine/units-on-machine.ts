@@ -10,7 +10,7 @@ import { Candidate } from './candidate.js';
  * fit, each in name order. Of two conflicting units the first wins. Units in `leaving` beat all
  * others, because they are still running.
  */
-export function unitsOn(
+export function desiredUnitsOn(
   cluster: Cluster,
   machineId: string,
   leaving: readonly Job[],
@@ -26,7 +26,7 @@ export function unitsOn(
   for (const job of active) {
     const isHere = job.target === machineId && !job.requirements.isGlobal;
     // An engine found that the unit fits. Only engines decide whether it still does.
-    if (isHere && candidate.placed.conflict(job) === undefined) candidate.placed.add(job);
+    if (isHere && candidate.placed.findConflict(job) === undefined) candidate.placed.add(job);
   }
   candidate.admitGlobals(active.filter(({ requirements }) => requirements.isGlobal));
   return [...candidate.placed.jobs(), ...candidate.globals.jobs()].filter(

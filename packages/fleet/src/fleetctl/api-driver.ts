@@ -1,13 +1,19 @@
 // The driver for --driver=API, which reaches the cluster through a fleetd (the original or ours).
 import { text } from 'node:stream/consumers';
-import type { UnitPlace } from '../api/extensions.js';
-import { object, readExplanation, readMachine, readUnit, readUnitState } from '../api/forms.js';
+import type { UnitLocation } from '../api/extensions.js';
+import {
+  asObject,
+  explanationFromJson,
+  machineFromJson,
+  unitFromJson,
+  unitStateFromJson,
+} from '../api/forms.js';
 import type { Explanation } from '../engine/explain.js';
 import { FleetError } from '../model/errors.js';
 import type { NewUnit } from '../registry/registry.js';
 import type { StartRequest, TargetState, UnitState } from '../model/snapshot.js';
 import type { MachineView, UnitView } from '../model/views.js';
-import type { ApiAnswer, ApiRequests } from '../api/requests.js';
+import type { BufferedResponse, ApiRequests } from '../api/requests.js';
 import type { Fleet, Report } from './fleet.js';
 
 export type ApiDriverEvents = {
@@ -30,22 +36,22 @@ export class ApiDriver implements Fleet {
   }
 
   units(): Promise<readonly UnitView[]> {
-    return this.#list('units', 'units', readUnit);
+    return this.#list('units', 'units', unitFromJson);
   }
 
   async unit(name: string): Promise<UnitView | undefined> {
     const response = await this.#requests.exchange('GET', unitPath(name));
-    return isMissing(response) ? undefined : this.#read(response, readUnit);
+    return isMissing(response) ? undefined : this.#read(response, unitFromJson);
   }
 
   /** Filters the list of states, because fleet 1.0 cannot report on a single unit that has no state. */
   states(unit?: string): Promise<readonly UnitState[]> {
     const query = unit === undefined ? {} : { unitName: unit };
-    return this.#list('state', 'states', readUnitState, query);
+    return this.#list('state', 'states', unitStateFromJson, query);
   }
 
   machines(): Promise<readonly MachineView[]> {
-    return this.#list('machines', 'machines', readMachine);
+    return this.#list('machines', 'machines', machineFromJson);
   }
 
   async createUnit({ name, options, targetState: desiredState }: NewUnit): Promise<void> {
@@ -62,7 +68,7 @@ export class ApiDriver implements Fleet {
     return true;
   }
 
-  async startAgain(name: string, command: StartRequest['command']): Promise<boolean> {
+  async requestStart(name: string, command: StartRequest['command']): Promise<boolean> {
     const response = await this.#requests.exchange('POST', extensionPath(name, command));
     if (isUnknownPath(response)) return false;
     this.#check(response);
@@ -78,11 +84,11 @@ export class ApiDriver implements Fleet {
 
   async explain(name: string): Promise<Explanation | undefined> {
     const response = await this.#requests.exchange('GET', extensionPath(name, 'explain'));
-    return response.status === 404 ? undefined : this.#read(response, readExplanation);
+    return response.status === 404 ? undefined : this.#read(response, explanationFromJson);
   }
 
   async report(
-    { unit, machineId }: UnitPlace,
+    { unit, machineId }: UnitLocation,
     report: Report,
   ): Promise<AsyncIterable<string> | undefined> {
     const query = new URLSearchParams({ machineID: machineId });
@@ -115,7 +121,7 @@ export class ApiDriver implements Fleet {
       const query = new URLSearchParams(filter);
       if (typeof token === 'string') query.set('nextPageToken', token);
       const path = `/fleet/v1/${resource}${query.size === 0 ? '' : `?${query.toString()}`}`;
-      const page = this.#read(await this.#requests.exchange('GET', path), object);
+      const page = this.#read(await this.#requests.exchange('GET', path), asObject);
       const pageItems: unknown = page[field] ?? [];
       if (Array.isArray(pageItems))
         items.push(...pageItems.flatMap((item) => readItem(item) ?? []));
@@ -124,7 +130,7 @@ export class ApiDriver implements Fleet {
     return items;
   }
 
-  #read<T>(response: ApiAnswer, readJson: (json: unknown) => T | undefined): T {
+  #read<T>(response: BufferedResponse, readJson: (json: unknown) => T | undefined): T {
     this.#check(response);
     if (response.age !== undefined && !this.#hasReportedStale) {
       this.#hasReportedStale = true;
@@ -135,7 +141,7 @@ export class ApiDriver implements Fleet {
     throw this.#apiError(`${response.status} with ${JSON.stringify(response.body.slice(0, 200))}`);
   }
 
-  #check(response: ApiAnswer): void {
+  #check(response: BufferedResponse): void {
     if (response.status < 300) return;
     const { status, body } = response;
     const message = parseErrorMessage(response);
@@ -161,17 +167,17 @@ function extensionPath(name: string, action: string): string {
 }
 
 /** Returns undefined if the body is not a fleet API error. */
-function parseErrorMessage({ body }: ApiAnswer): string | undefined {
-  const message = object(object(tryParseJson(body))?.['error'])?.['message'];
+function parseErrorMessage({ body }: BufferedResponse): string | undefined {
+  const message = asObject(asObject(tryParseJson(body))?.['error'])?.['message'];
   return typeof message === 'string' ? message : undefined;
 }
 
 /** Whether the API knows the path but the resource does not exist. */
-function isMissing(response: ApiAnswer): boolean {
+function isMissing(response: BufferedResponse): boolean {
   return response.status === 404 && (parseErrorMessage(response) ?? '') !== '';
 }
 
-function isUnknownPath(response: ApiAnswer): boolean {
+function isUnknownPath(response: BufferedResponse): boolean {
   return response.status === 404 && !isMissing(response);
 }
 

@@ -14,7 +14,7 @@ export type Flag = {
 export type Command = {
   readonly summary: string;
   /** The positional arguments, as help shows them. */
-  readonly words: string;
+  readonly argsUsage: string;
   readonly description?: string;
   readonly flags: readonly Flag[];
 };
@@ -112,12 +112,12 @@ const waitHelp = 'Waits for the operation to complete, except for global units.'
 export const commands: Readonly<Record<string, Command>> = {
   'list-machines': {
     summary: 'List the machines of the cluster',
-    words: '',
+    argsUsage: '',
     flags: [fullFlag, noLegendFlag, fieldsFlag('machine,ip,metadata', 'machine,ip,metadata')],
   },
   'list-units': {
     summary: 'List the units that machines have loaded, with their states',
-    words: '',
+    argsUsage: '',
     flags: [
       fullFlag,
       noLegendFlag,
@@ -126,7 +126,7 @@ export const commands: Readonly<Record<string, Command>> = {
   },
   'list-unit-files': {
     summary: 'List all units submitted to the cluster',
-    words: '',
+    argsUsage: '',
     flags: [
       fullFlag,
       noLegendFlag,
@@ -135,59 +135,59 @@ export const commands: Readonly<Record<string, Command>> = {
   },
   submit: {
     summary: 'Upload units to the cluster without placing them',
-    words: 'UNIT...',
+    argsUsage: 'UNIT...',
     description: unitArgumentHelp,
     flags: [replaceFlag, signFlag],
   },
   load: {
     summary: 'Place units on machines without starting them',
-    words: 'UNIT...',
+    argsUsage: 'UNIT...',
     description: `${unitArgumentHelp}\n${waitHelp}`,
     flags: [replaceFlag, ...blockingFlags, signFlag],
   },
   start: {
     summary: 'Start units',
-    words: 'UNIT...',
+    argsUsage: 'UNIT...',
     description: `${unitArgumentHelp}\n${waitHelp}`,
     flags: [replaceFlag, ...blockingFlags, signFlag],
   },
   stop: {
     summary: 'Stop units and keep them loaded on their machines',
-    words: 'UNIT...',
+    argsUsage: 'UNIT...',
     description: waitHelp,
     flags: blockingFlags,
   },
   restart: {
     summary: 'Stop and start units, one after the other',
-    words: 'UNIT...',
+    argsUsage: 'UNIT...',
     description: waitHelp,
     flags: blockingFlags,
   },
   unload: {
     summary: 'Stop units and unload them from their machines',
-    words: 'UNIT...',
+    argsUsage: 'UNIT...',
     description: waitHelp,
     flags: blockingFlags,
   },
   destroy: {
     summary: 'Stop units and remove them from the cluster',
-    words: 'UNIT...',
+    argsUsage: 'UNIT...',
     flags: blockingFlags,
   },
-  cat: { summary: 'Print the contents of a unit file', words: 'UNIT', flags: [] },
+  cat: { summary: 'Print the contents of a unit file', argsUsage: 'UNIT', flags: [] },
   explain: {
     summary: 'Explain where a unit is placed, or why no machine can run it',
-    words: 'UNIT',
+    argsUsage: 'UNIT',
     flags: [],
   },
   status: {
     summary: 'Print the systemd status of units',
-    words: 'UNIT...',
+    argsUsage: 'UNIT...',
     flags: [sshPortFlag],
   },
   journal: {
     summary: 'Print the log of a unit',
-    words: 'UNIT',
+    argsUsage: 'UNIT',
     flags: [
       {
         name: 'lines',
@@ -210,7 +210,7 @@ export const commands: Readonly<Record<string, Command>> = {
   },
   ssh: {
     summary: 'Log in to a machine, or run a command there',
-    words: '{MACHINE|UNIT} [COMMAND...]',
+    argsUsage: '{MACHINE|UNIT} [COMMAND...]',
     description:
       'MACHINE is a prefix of a machine ID. A unit name selects the machine of that unit.',
     flags: [
@@ -222,10 +222,10 @@ export const commands: Readonly<Record<string, Command>> = {
   },
   'fd-forward': {
     summary: 'Connect stdin and stdout to a Unix socket',
-    words: 'SOCKET',
+    argsUsage: 'SOCKET',
     flags: [],
   },
-  verify: { summary: 'Deprecated: units cannot be signed', words: 'UNIT', flags: [] },
-  version: { summary: 'Print the version', words: '', flags: [] },
-  help: { summary: 'Print help for fleetctl or for a command', words: '[COMMAND]', flags: [] },
+  verify: { summary: 'Deprecated: units cannot be signed', argsUsage: 'UNIT', flags: [] },
+  version: { summary: 'Print the version', argsUsage: '', flags: [] },
+  help: { summary: 'Print help for fleetctl or for a command', argsUsage: '[COMMAND]', flags: [] },
 };

@@ -1,6 +1,6 @@
 // Connects directly to the registry in etcd, for --driver=etcd.
 import { EtcdClient, defaultEndpoints } from '@corral/etcd-client';
-import { dialMapFrom, dialVariable, jsonLogger } from '@corral/kit';
+import { createDialMap, dialVariable, jsonLogger } from '@corral/kit';
 import type { ClientTls } from '@corral/kit';
 import { Registry } from '../registry/registry.js';
 import type { Flags } from './command-line.js';
@@ -16,7 +16,7 @@ export function connectRegistry(flags: Flags, io: Io, tls: Partial<ClientTls>): 
     endpoints,
     rounds: 1,
     headerTimeoutMs: timeoutMs,
-    dialMap: dialMapFrom(io.environment[dialVariable]),
+    dialMap: createDialMap(io.environment[dialVariable]),
     ...tls,
     onRequest: (endpoint, { method, path }) => trace(`${method} ${endpoint}${path}\n`),
   });

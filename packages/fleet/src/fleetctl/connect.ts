@@ -1,6 +1,6 @@
 // Connects fleetctl to the cluster through fleetd or etcd, either directly or over an SSH tunnel.
 // The endpoint error messages match fleetctl 1.0.
-import { dialMapFrom, dialVariable, readClientTls } from '@corral/kit';
+import { createDialMap, dialVariable, readClientTls } from '@corral/kit';
 import type { ClientTls } from '@corral/kit';
 import { ApiDriver } from './api-driver.js';
 import { ApiRequests } from '../api/requests.js';
@@ -31,11 +31,11 @@ export async function connect(flags: Flags, io: Io, command: string): Promise<Fl
         ? { socketPath: decodeURIComponent(url.pathname) }
         : {
             url,
-            dialMap: dialMapFrom(io.environment[dialVariable]),
+            dialMap: createDialMap(io.environment[dialVariable]),
             tls,
           };
   const acceptsStale = /^(list-|cat$)/.test(command);
-  const requests = new ApiRequests({ address, takesStale: acceptsStale, trace });
+  const requests = new ApiRequests({ address, acceptsStale, trace });
   return new ApiDriver(requests, io.signal, {
     onStale: (age) =>
       io.stderr(`WARNING: fleetd cannot reach etcd. This data is ${age} seconds old.\n`),

@@ -11,7 +11,7 @@ export type Program = {
 };
 
 /** Runs commands on the cluster's machines. Every method resolves to the exit code. */
-export interface Reach {
+export interface MachineRunner {
   /** Runs a program on the machine, without standard input. */
   run(machineId: string, argv: readonly string[]): Promise<number>;
   /** Runs `line` in the machine's shell. An empty line starts a login shell. */
@@ -37,15 +37,15 @@ export type Io = {
   /** Returns the ID of the local machine, or undefined if it has none. */
   readonly machineId: () => string | undefined;
   /** Runs commands on machines in place of ssh. */
-  readonly reach?: Reach | undefined;
+  readonly reach?: MachineRunner | undefined;
 };
 
 export type Context = Io & {
   readonly command: string;
   readonly flags: Flags;
-  readonly words: readonly string[];
+  readonly args: readonly string[];
   readonly fleet: Fleet;
 };
 
 /** Runs a command and resolves to its exit code. */
-export type Run = (context: Context) => Promise<number>;
+export type CommandHandler = (context: Context) => Promise<number>;

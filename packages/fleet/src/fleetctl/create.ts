@@ -3,24 +3,24 @@
 import { isGlobal } from '../model/views.js';
 import type { UnitView } from '../model/views.js';
 import type { Context } from './context.js';
-import { Judges } from './judges.js';
+import { UnitCheckers } from './judges.js';
 import { submitUnits } from './submission.js';
 import { waitForUnits } from './waiting.js';
 
 export async function run(context: Context): Promise<number> {
-  const { command, flags, words, stdout, stderr } = context;
+  const { command, flags, args, stdout, stderr } = context;
   if (flags.isOn('sign')) {
     stderr('WARNING: The signed/verified units feature is DEPRECATED and cannot be used.\n');
     return 2;
   }
-  if (words.length === 0) {
+  if (args.length === 0) {
     stderr('No units given\n');
     return 0;
   }
   const names = await submitUnits(context);
   if (names === undefined) return 1;
   if (command === 'submit') return 0;
-  const checkers = new Judges(context);
+  const checkers = new UnitCheckers(context);
   const changed: string[] = [];
   for (const name of names) {
     const unit = await context.fleet.unit(name);
@@ -43,12 +43,12 @@ async function load({ fleet }: Context, { name, targetState }: UnitView): Promis
 }
 
 /** Resolves to false if the unit is already running. A launched unit that has since exited is started again. */
-async function start(context: Context, unit: UnitView, checkers: Judges): Promise<boolean> {
+async function start(context: Context, unit: UnitView, checkers: UnitCheckers): Promise<boolean> {
   const { fleet } = context;
   const { name, targetState, currentState, machineId, file } = unit;
-  if (isGlobal(unit) && targetState === 'launched') return fleet.startAgain(name, 'start');
+  if (isGlobal(unit) && targetState === 'launched') return fleet.requestStart(name, 'start');
   const state = (await fleet.states(name)).find((candidate) => candidate.machineId === machineId);
-  checkers.remember(name, state);
+  checkers.recordStateBeforeStart(name, state);
   if (targetState !== 'launched') return fleet.setTargetState(name, 'launched');
   if (currentState !== 'launched' || state === undefined) return true;
   if (state.hash !== '' && state.hash !== file.hash) return true;
@@ -61,7 +61,11 @@ async function start(context: Context, unit: UnitView, checkers: Judges): Promis
  * Restarts a unit by briefly setting it to loaded, because agents only act on a change of target
  * state. Resolves to false if it did not stop.
  */
-export async function relaunch(context: Context, name: string, checkers: Judges): Promise<boolean> {
+export async function relaunch(
+  context: Context,
+  name: string,
+  checkers: UnitCheckers,
+): Promise<boolean> {
   const { fleet } = context;
   await fleet.setTargetState(name, 'loaded');
   try {

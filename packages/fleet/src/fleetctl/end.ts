@@ -2,13 +2,13 @@
 import { isGlobal } from '../model/views.js';
 import type { UnitView } from '../model/views.js';
 import type { Context } from './context.js';
-import { Judges } from './judges.js';
-import { knownUnits } from './unit-words.js';
+import { UnitCheckers } from './judges.js';
+import { findExistingUnits } from './unit-words.js';
 import { waitForUnits } from './waiting.js';
 
 export async function run(context: Context): Promise<number> {
   const { command, stderr } = context;
-  const units = await knownUnits(context);
+  const units = await findExistingUnits(context);
   if (units.length === 0) return 0;
   if (command === 'destroy') return destroy(context, units);
   const targetState = command === 'stop' ? 'loaded' : 'inactive';
@@ -25,7 +25,7 @@ export async function run(context: Context): Promise<number> {
     if (isGlobal(unit)) context.stdout(`Triggered global unit ${unit.name} ${command}\n`);
     else changed.push(unit.name);
   }
-  const checkers = new Judges(context);
+  const checkers = new UnitCheckers(context);
   const checker = command === 'stop' ? checkers.isStopped : checkers.isUnloaded;
   if (!(await waitUnlessNoBlock(context, changed, checker)) || !isSuccess) return 1;
   const verb = command === 'stop' ? 'stopped' : 'unloaded';
@@ -35,7 +35,7 @@ export async function run(context: Context): Promise<number> {
 
 async function destroy(context: Context, units: readonly UnitView[]): Promise<number> {
   const { fleet, flags, stdout } = context;
-  const checkers = new Judges(context);
+  const checkers = new UnitCheckers(context);
   let isSuccess = true;
   for (const { name } of units) {
     await fleet.destroyUnit(name);

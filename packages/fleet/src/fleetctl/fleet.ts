@@ -1,5 +1,5 @@
 // The interface through which commands access the cluster. Each driver implements it.
-import type { UnitPlace } from '../api/extensions.js';
+import type { UnitLocation } from '../api/extensions.js';
 import type { Explanation } from '../engine/explain.js';
 import type { NewUnit } from '../registry/registry.js';
 import type { StartRequest, TargetState, UnitState } from '../model/snapshot.js';
@@ -18,7 +18,7 @@ export interface Fleet {
   /** Resolves to false if the unit does not exist. */
   setTargetState(name: string, state: TargetState): Promise<boolean>;
   /** Starts a unit that is already launched. Resolves to false if the cluster does not support this request. */
-  startAgain(name: string, command: StartRequest['command']): Promise<boolean>;
+  requestStart(name: string, command: StartRequest['command']): Promise<boolean>;
   /** Resolves to false if the unit does not exist. */
   destroyUnit(name: string): Promise<boolean>;
   /**
@@ -30,7 +30,7 @@ export interface Fleet {
    * Streams a unit's status or log from its machine. Resolves to undefined if the cluster does not
    * support this request.
    */
-  report(location: UnitPlace, report: Report): Promise<AsyncIterable<string> | undefined>;
+  report(location: UnitLocation, report: Report): Promise<AsyncIterable<string> | undefined>;
   close(): void;
 }
 

@@ -1,5 +1,5 @@
 // Generates the help texts from the command table, in fleetctl's layout.
-import { helpColumns } from '@corral/kit';
+import { formatHelpColumns } from '@corral/kit';
 import { commands, globalFlags } from './command-table.js';
 import type { Command, Flag } from './command-table.js';
 
@@ -9,15 +9,15 @@ export function globalHelp(version: string): string {
     'NAME:\n\tfleetctl - control the units of a cluster\n\n' +
     'USAGE:\n\tfleetctl [flags] COMMAND [flags] [words]\n\n' +
     `VERSION:\n\t${version}\n\n` +
-    `COMMANDS:\n${helpColumns('\t', rows)}\n` +
+    `COMMANDS:\n${formatHelpColumns('\t', rows)}\n` +
     `OPTIONS, which can also be set with environment variables such as FLEETCTL_ENDPOINT:\n${flagLines(globalFlags)}`
   );
 }
 
 export function commandHelp(name: string, command: Command): string {
-  const { summary, words, description, flags } = command;
+  const { summary, argsUsage, description, flags } = command;
   const descriptionText = description === undefined ? '' : `\n${indent(description)}`;
-  const line = ['fleetctl', name, flags.length === 0 ? '' : '[flags]', words];
+  const line = ['fleetctl', name, flags.length === 0 ? '' : '[flags]', argsUsage];
   const options = flags.length === 0 ? '' : `OPTIONS:\n${flagLines(flags)}\n`;
   return (
     `NAME:\n\t${name} - ${summary}\n\n` +
@@ -33,7 +33,7 @@ function flagLines(flags: readonly Flag[]): string {
     const signature = `${shortForm}--${name}${value === undefined ? '' : placeholders[value]}`;
     return [signature, fallback === undefined ? usage : `${usage} (default ${fallback})`] as const;
   });
-  return helpColumns('  ', rows);
+  return formatHelpColumns('  ', rows);
 }
 
 function indent(text: string): string {

@@ -6,7 +6,7 @@ import type { UnitView } from '../model/views.js';
 import type { Context } from './context.js';
 import { MachineNames } from './machine-names.js';
 import { done } from './waiting.js';
-import type { Judge, Seen, Verdict } from './waiting.js';
+import type { UnitChecker, UnitObservation, Verdict } from './waiting.js';
 
 /**
  * How long an unchanged state is considered possibly stale. Machines report once per second, so a
@@ -14,10 +14,10 @@ import type { Judge, Seen, Verdict } from './waiting.js';
  */
 const settleTimeMs = 3_000;
 /** The systemd active states of a running unit. */
-export const running = ['active', 'reloading'];
+export const runningStates = ['active', 'reloading'];
 const transitionalStates = ['activating', 'deactivating', 'maintenance'];
 
-export class Judges {
+export class UnitCheckers {
   readonly #fleet: Context['fleet'];
   readonly #names: MachineNames;
   readonly #clock: Clock;
@@ -25,7 +25,7 @@ export class Judges {
   /** The active state of each unit before its start was requested. */
   readonly #stateBeforeStart = new Map<string, string | undefined>();
   /** The current active state of each launched unit, and when it was first observed. */
-  readonly #stateSince = new Map<string, { readonly state: string; readonly at: number }>();
+  readonly #stateSince = new Map<string, { readonly state: string; readonly observedAt: number }>();
 
   constructor({ fleet, clock, stdout }: Pick<Context, 'fleet' | 'clock' | 'stdout'>) {
     this.#fleet = fleet;
@@ -38,15 +38,15 @@ export class Judges {
    * Records a unit's state before it is started, so that `isStarted` does not mistake an old
    * failure for a new one.
    */
-  remember(name: string, state: UnitState | undefined): void {
+  recordStateBeforeStart(name: string, state: UnitState | undefined): void {
     this.#stateBeforeStart.set(name, state?.activeState);
   }
 
-  readonly isStarted: Judge = async (name, observation) => {
+  readonly isStarted: UnitChecker = async (name, observation) => {
     const { unit } = observation;
     if (unit === undefined) return destroyedVerdict;
     if (unit.targetState !== 'launched')
-      return { kind: 'failed', why: 'was stopped in the meantime' };
+      return { kind: 'failed', reason: 'was stopped in the meantime' };
     if (unit.currentState !== 'launched') return this.#unplacedVerdict(unit);
     if (!this.#stateSince.has(name)) await this.#printState(unit);
     const state = findCurrentState(observation);
@@ -57,38 +57,41 @@ export class Judges {
     const stateText = `${activeState} (${subState})`;
     if (hash !== '' && hash !== unit.file.hash)
       return waiting(`still has its old unit file on ${machine}`);
-    if (running.includes(activeState) && loadState === 'loaded') return done;
+    if (runningStates.includes(activeState) && loadState === 'loaded') return done;
     if (transitionalStates.includes(activeState)) return waiting(`is ${stateText} on ${machine}`);
     const isNewFailure = activeState === 'failed' && this.#stateBeforeStart.get(name) !== 'failed';
     if (!isNewFailure && timeInStateMs < settleTimeMs)
       return waiting(`is still ${stateText} on ${machine}`);
     if (isOneshot(unit) && activeState === 'inactive' && loadState === 'loaded') return done;
     const problem = loadState === 'loaded' ? `is ${stateText}` : `cannot be loaded (${loadState})`;
-    return { kind: 'failed', why: `${problem} on ${machine}. See fleetctl status ${name}` };
+    return { kind: 'failed', reason: `${problem} on ${machine}. See fleetctl status ${name}` };
   };
 
   /** Done when the unit is no longer running. It stays loaded on its machine. */
-  readonly isStopped: Judge = async (name, observation) => {
+  readonly isStopped: UnitChecker = async (name, observation) => {
     const { unit } = observation;
     if (unit === undefined) return destroyedVerdict;
     const state = findCurrentState(observation);
     const machine = await this.#describeMachine(unit);
     if (unit.currentState === 'launched') return waiting(`is still launched on ${machine}`);
-    if (state !== undefined && [...running, ...transitionalStates].includes(state.activeState)) {
+    if (
+      state !== undefined &&
+      [...runningStates, ...transitionalStates].includes(state.activeState)
+    ) {
       return waiting(`is ${state.activeState} (${state.subState}) on ${machine}`);
     }
-    this.remember(name, state);
+    this.recordStateBeforeStart(name, state);
     await this.#printState(unit);
     return done;
   };
 
-  readonly isLoaded: Judge = async (name, observation) => {
+  readonly isLoaded: UnitChecker = async (name, observation) => {
     const { unit } = observation;
     if (unit?.currentState === 'inactive') return this.#unplacedVerdict(unit);
     return this.isStopped(name, observation);
   };
 
-  readonly isUnloaded: Judge = async (_name, { unit }) => {
+  readonly isUnloaded: UnitChecker = async (_name, { unit }) => {
     if (unit === undefined) return destroyedVerdict;
     if (unit.currentState !== 'inactive')
       return waiting(`is still on ${await this.#describeMachine(unit)}`);
@@ -97,16 +100,17 @@ export class Judges {
   };
 
   /** Done when no machine reports a state for the destroyed unit any more. */
-  readonly isGone: Judge = async (_name, { states }) => {
+  readonly isGone: UnitChecker = async (_name, { states }) => {
     const [state] = states;
     if (state === undefined) return done;
-    return waiting(`is still on ${await this.#names.of(state.machineId)}`);
+    return waiting(`is still on ${await this.#names.format(state.machineId)}`);
   };
 
   #timeInStateMs(name: string, state: string): number {
     const now = this.#clock.now();
-    if (this.#stateSince.get(name)?.state !== state) this.#stateSince.set(name, { state, at: now });
-    return now - (this.#stateSince.get(name)?.at ?? now);
+    if (this.#stateSince.get(name)?.state !== state)
+      this.#stateSince.set(name, { state, observedAt: now });
+    return now - (this.#stateSince.get(name)?.observedAt ?? now);
   }
 
   async #unplacedVerdict({ name, machineId }: UnitView): Promise<Verdict> {
@@ -116,7 +120,7 @@ export class Judges {
         `has no machine: ${reason ?? 'no machine matches, or no fleetd is scheduling units'}`,
       );
     }
-    return waiting(`has not been loaded by ${await this.#names.of(machineId)} yet`);
+    return waiting(`has not been loaded by ${await this.#names.format(machineId)} yet`);
   }
 
   async #printState(unit: UnitView): Promise<void> {
@@ -127,17 +131,17 @@ export class Judges {
   }
 
   async #describeMachine({ machineId }: UnitView): Promise<string> {
-    return machineId === undefined ? 'no machine' : this.#names.of(machineId);
+    return machineId === undefined ? 'no machine' : this.#names.format(machineId);
   }
 }
 
-const destroyedVerdict: Verdict = { kind: 'failed', why: 'was destroyed in the meantime' };
+const destroyedVerdict: Verdict = { kind: 'failed', reason: 'was destroyed in the meantime' };
 
 function waiting(reason: string): Verdict {
-  return { kind: 'waiting', why: reason };
+  return { kind: 'waiting', reason };
 }
 
-function findCurrentState({ unit, states }: Seen): UnitState | undefined {
+function findCurrentState({ unit, states }: UnitObservation): UnitState | undefined {
   return states.find(({ machineId }) => machineId === unit?.machineId);
 }
 

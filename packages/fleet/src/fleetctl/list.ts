@@ -13,7 +13,7 @@ export async function run(context: Context): Promise<number> {
   const isFull = flags.isOn('full');
   const names = new MachineNames(fleet);
   const formatMachine = (id: string | undefined): string | Promise<string> =>
-    id === undefined || id === '' ? '' : names.of(id, isFull);
+    id === undefined || id === '' ? '' : names.format(id, isFull);
   const formatHash = (hash: string): string => (isFull ? hash : hash.slice(0, 7));
   switch (command) {
     case 'list-machines':

@@ -19,7 +19,7 @@ export class MachineNames {
   }
 
   /** Formats the machine's ID, with its address if that is known. */
-  async of(id: string, isFull = false): Promise<string> {
+  async format(id: string, isFull = false): Promise<string> {
     const address = (await this.find(id))?.publicIp ?? '';
     return `${shortId(id, isFull)}${address === '' ? '' : `/${address}`}`;
   }

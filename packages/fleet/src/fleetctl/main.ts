@@ -1,6 +1,6 @@
 // The entry point of fleetctl.
 import { spawn } from 'node:child_process';
-import { exitCodeOf, ownMachineId, systemClock } from '@corral/kit';
+import { waitForExitCode, localMachineId, systemClock } from '@corral/kit';
 import type { Program } from './context.js';
 import { runFleetctl } from './run.js';
 
@@ -13,7 +13,7 @@ process.once('SIGINT', () => {
 
 function startProgram([name = '', ...args]: readonly string[]): Program {
   const child = spawn(name, args, { stdio: ['ignore', 'ignore', 'inherit'] });
-  return { exitCode: exitCodeOf(child, name), stop: () => void child.kill() };
+  return { exitCode: waitForExitCode(child, name), stop: () => void child.kill() };
 }
 
 process.exitCode = await runFleetctl(process.argv.slice(2), {
@@ -24,7 +24,8 @@ process.exitCode = await runFleetctl(process.argv.slice(2), {
   environment: process.env,
   clock: systemClock,
   signal: interrupted.signal,
-  runProgram: ([name = '', ...args]) => exitCodeOf(spawn(name, args, { stdio: 'inherit' }), name),
+  runProgram: ([name = '', ...args]) =>
+    waitForExitCode(spawn(name, args, { stdio: 'inherit' }), name),
   startProgram,
-  machineId: ownMachineId,
+  machineId: localMachineId,
 });

@@ -2,16 +2,16 @@
 // placement.
 import type { Context } from './context.js';
 import { MachineNames } from './machine-names.js';
-import { unitNameOf } from './unit-words.js';
+import { toUnitName } from './unit-words.js';
 
 export async function run(context: Context): Promise<number> {
-  const { command, words, fleet, stdout, stderr } = context;
-  const [arg] = words;
-  if (arg === undefined || words.length > 1) {
+  const { command, args, fleet, stdout, stderr } = context;
+  const [arg] = args;
+  if (arg === undefined || args.length > 1) {
     stderr(`One unit ${command === 'cat' ? 'file ' : ''}must be provided\n`);
     return 1;
   }
-  const name = unitNameOf(arg);
+  const name = toUnitName(arg);
   if (command === 'explain') return explain(context, name);
   const unit = await fleet.unit(name);
   if (unit === undefined) {
@@ -32,7 +32,7 @@ async function explain({ fleet, stdout, stderr }: Context, name: string): Promis
   stdout(`${name}: ${explanation.summary}\n`);
   const names = new MachineNames(fleet);
   for (const [id, reason] of explanation.machines) {
-    stdout(`  ${await names.of(id)}: ${reason ?? 'it can run there'}\n`);
+    stdout(`  ${await names.format(id)}: ${reason ?? 'it can run there'}\n`);
   }
   return 0;
 }

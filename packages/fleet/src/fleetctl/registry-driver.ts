@@ -44,7 +44,7 @@ export class RegistryDriver implements Fleet {
     return this.#registry.setTargetState(name, state);
   }
 
-  async startAgain(name: string, command: StartRequest['command']): Promise<boolean> {
+  async requestStart(name: string, command: StartRequest['command']): Promise<boolean> {
     return (await this.#registry.startUnit(name, command)) !== undefined;
   }
 

@@ -4,22 +4,22 @@ import { isGlobal } from '../model/views.js';
 import type { UnitView } from '../model/views.js';
 import type { Context } from './context.js';
 import type { Report } from './fleet.js';
-import { running } from './judges.js';
+import { runningStates } from './judges.js';
 import { MachineNames } from './machine-names.js';
-import { quoted, runSsh } from './ssh-program.js';
-import { unitNameOf } from './unit-words.js';
+import { shellQuote, runSsh } from './ssh-program.js';
+import { toUnitName } from './unit-words.js';
 
 /** The exit code of systemctl for a unit that is not running. */
 const notRunningExitCode = 3;
 
 export async function run(context: Context): Promise<number> {
-  const { command, words, fleet, stdout, stderr } = context;
-  if (command === 'journal' && words.length !== 1) {
+  const { command, args, fleet, stdout, stderr } = context;
+  if (command === 'journal' && args.length !== 1) {
     stderr('One unit file must be provided.\n');
     return 1;
   }
   let exitCode = 0;
-  for (const [i, name] of words.map(unitNameOf).entries()) {
+  for (const [i, name] of args.map(toUnitName).entries()) {
     const unit = await fleet.unit(name);
     const machines = unit === undefined ? [] : await findMachineIds(context, unit);
     const problem = checkReportable(command, name, unit, machines);
@@ -67,7 +67,7 @@ async function printReport(context: Context, unit: string, machineId: string): P
   for await (const text of report) stdout(text);
   if (command === 'journal') return 0;
   const state = (await fleet.states(unit)).find((candidate) => candidate.machineId === machineId);
-  return running.includes(state?.activeState ?? '') ? 0 : notRunningExitCode;
+  return runningStates.includes(state?.activeState ?? '') ? 0 : notRunningExitCode;
 }
 
 async function querySystemd(context: Context, unit: string, machineId: string): Promise<number> {
@@ -77,7 +77,7 @@ async function querySystemd(context: Context, unit: string, machineId: string): 
   if (reach !== undefined) return reach.run(machineId, argv);
   if (machineId === context.machineId()) return runProgram(argv);
   const address = (await new MachineNames(fleet).find(machineId))?.publicIp ?? '';
-  if (address !== '') return runSsh(context, address, argv.map(quoted));
+  if (address !== '') return runSsh(context, address, argv.map(shellQuote));
   stderr(`Could not determine address of machine ${machineId}.\n`);
   return 1;
 }

@@ -3,13 +3,13 @@
 import { isGlobal } from '../model/views.js';
 import type { UnitView } from '../model/views.js';
 import type { Context } from './context.js';
-import { Judges } from './judges.js';
+import { UnitCheckers } from './judges.js';
 import { submitUnits } from './submission.js';
 import { waitForUnits } from './waiting.js';
 import { relaunch } from './create.js';
 
 export async function run(context: Context): Promise<number> {
-  if (context.words.length === 0) {
+  if (context.args.length === 0) {
     context.stderr('No units given\n');
     return 0;
   }
@@ -33,16 +33,16 @@ async function restart(context: Context, unit: UnitView): Promise<boolean> {
     return true;
   }
   if (isGlobal(unit)) {
-    if (await fleet.startAgain(name, 'restart')) {
+    if (await fleet.requestStart(name, 'restart')) {
       stdout(`Triggered global unit ${name} restart\n`);
       return true;
     }
     stderr(`This fleetd cannot restart global units. Use fleetctl stop ${name}, then start\n`);
     return false;
   }
-  const checkers = new Judges(context);
+  const checkers = new UnitCheckers(context);
   if (targetState === 'loaded') {
-    checkers.remember(name, (await fleet.states(name))[0]);
+    checkers.recordStateBeforeStart(name, (await fleet.states(name))[0]);
     await fleet.setTargetState(name, 'launched');
   } else if (!(await relaunch(context, name, checkers))) return false;
   if (!flags.isOn('no-block')) return waitForUnits(context, [name], checkers.isStarted);

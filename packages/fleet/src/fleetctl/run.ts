@@ -5,13 +5,13 @@ import { fleetVersion } from '../model/version.js';
 import { readCommandLine } from './command-line.js';
 import type { CommandLine } from './command-line.js';
 import { commands } from './command-table.js';
-import type { Io, Run } from './context.js';
+import type { Io, CommandHandler } from './context.js';
 
 /** Runs one command line and returns the exit code. Never rejects. */
 export async function runFleetctl(args: readonly string[], io: Io): Promise<number> {
   try {
     const line = readCommandLine(args, io.environment);
-    const text = await told(line);
+    const text = await helpOrVersionText(line);
     if (text === undefined) return await runCommand(line, io);
     io.stdout(text);
     return 0;
@@ -23,7 +23,7 @@ export async function runFleetctl(args: readonly string[], io: Io): Promise<numb
 }
 
 /** Returns the help or version text, which needs no cluster, or undefined for any other command. */
-export async function told({
+export async function helpOrVersionText({
   command,
   flags,
   words: positionals,
@@ -58,13 +58,13 @@ async function runCommand({ command, flags, words: args }: CommandLine, io: Io):
     throw new Error(`Unable to initialize client: ${errorMessage(error)}`, { cause: error });
   });
   try {
-    return await run({ ...io, command, flags, words: args, fleet });
+    return await run({ ...io, command, flags, args, fleet });
   } finally {
     fleet.close();
   }
 }
 
-async function loadCommand(command: string): Promise<Run> {
+async function loadCommand(command: string): Promise<CommandHandler> {
   switch (command) {
     case 'submit':
     case 'load':

@@ -1,6 +1,6 @@
 // Builds and runs ssh command lines. Using the ssh program means that the user's configuration,
 // keys and known hosts apply.
-import { dialMapFrom, dialVariable, homeFrom } from '@corral/kit';
+import { createDialMap, dialVariable, parseNodeAddress } from '@corral/kit';
 import type { Flags } from './command-line.js';
 import type { Context } from './context.js';
 
@@ -14,7 +14,7 @@ export function runSsh(
   ...sshArgs: readonly [words: readonly string[], options?: readonly string[]]
 ): Promise<number> {
   const dial = environment[dialVariable];
-  const sharesMachine = host === homeFrom(dial) || dialMapFrom(dial)(host) !== host;
+  const sharesMachine = host === parseNodeAddress(dial) || createDialMap(dial)(host) !== host;
   if (!sharesMachine) return runProgram(sshCommand(flags, host, ...sshArgs));
   const reason = 'process nodes have no sshd';
   stderr(
@@ -49,7 +49,7 @@ function sshCommand(
  * Builds the ssh command that forwards the local `socketPath` to `target`, which is a socket or
  * HOST:PORT as seen from the --tunnel host.
  */
-export function tunnelWords(flags: Flags, socketPath: string, target: string): readonly string[] {
+export function tunnelCommand(flags: Flags, socketPath: string, target: string): readonly string[] {
   const [, host = '', port] = /^(.*?)(?::(\d+))?$/.exec(flags.text('tunnel')) ?? [];
   const forward = ['-N', '-o', 'ExitOnForwardFailure=yes', '-L', `${socketPath}:${target}`];
   return [
@@ -75,6 +75,6 @@ function commonOptions(flags: Flags): readonly string[] {
 }
 
 /** Quotes an argument so that a shell passes it through unchanged. */
-export function quoted(arg: string): string {
+export function shellQuote(arg: string): string {
   return /^[\w@%+=:,./-]+$/.test(arg) ? arg : `'${arg.replaceAll("'", String.raw`'\''`)}'`;
 }

@@ -3,20 +3,20 @@ import { isGlobal } from '../model/views.js';
 import type { MachineView } from '../model/views.js';
 import type { Context } from './context.js';
 import { runSsh } from './ssh-program.js';
-import { unitNameOf } from './unit-words.js';
+import { toUnitName } from './unit-words.js';
 
-type MachineLookup = { readonly machine: MachineView } | { readonly why: string };
+type MachineLookup = { readonly machine: MachineView } | { readonly reason: string };
 
 export async function run(context: Context): Promise<number> {
-  const { flags, words, stderr, reach } = context;
+  const { flags, args, stderr, reach } = context;
   const lookup = await findTarget(context);
   if ('reason' in lookup) {
-    stderr(`Unable to proceed: ${lookup.why}\n`);
+    stderr(`Unable to proceed: ${lookup.reason}\n`);
     return 1;
   }
   const { id, publicIp } = lookup.machine;
   const hasTargetFlag = flags.given('machine') !== undefined || flags.given('unit') !== undefined;
-  const remoteArgs = hasTargetFlag ? words : words.slice(1);
+  const remoteArgs = hasTargetFlag ? args : args.slice(1);
   const command = remoteArgs[0] === '--' ? remoteArgs.slice(1) : remoteArgs;
   if (reach !== undefined) return reach.shell(id, command.join(' '));
   if (publicIp === '') {
@@ -28,31 +28,31 @@ export async function run(context: Context): Promise<number> {
 }
 
 async function findTarget(context: Context): Promise<MachineLookup> {
-  const { flags, words } = context;
+  const { flags, args } = context;
   const [machine, unit] = [flags.given('machine'), flags.given('unit')];
   if (machine !== undefined && unit !== undefined) {
-    return { why: 'both machine and unit flags provided, please specify only one' };
+    return { reason: 'both machine and unit flags provided, please specify only one' };
   }
   const machines = await context.fleet.machines();
   if (machine !== undefined) return findMachine(machines, machine);
   if (unit !== undefined) return findUnit(context, machines, unit);
-  const [arg] = words;
-  if (arg === undefined) return { why: 'one machine or unit must be provided' };
+  const [arg] = args;
+  if (arg === undefined) return { reason: 'one machine or unit must be provided' };
   const [byId, byUnit] = [findMachine(machines, arg), await findUnit(context, machines, arg)];
   if ('machine' in byId && 'machine' in byUnit) {
-    return { why: `${arg} is both a machine and a unit. Use --machine or --unit` };
+    return { reason: `${arg} is both a machine and a unit. Use --machine or --unit` };
   }
   if ('machine' in byId) return byId;
   if ('machine' in byUnit) return byUnit;
-  return { why: `could not find matching unit or machine (${byId.why}; ${byUnit.why})` };
+  return { reason: `could not find matching unit or machine (${byId.reason}; ${byUnit.reason})` };
 }
 
 function findMachine(machines: readonly MachineView[], idPrefix: string): MachineLookup {
   const [machine, ...otherMatches] = machines.filter(
     ({ id }) => idPrefix !== '' && id.startsWith(idPrefix),
   );
-  if (machine === undefined) return { why: 'machine does not exist' };
-  return otherMatches.length > 0 ? { why: 'found more than one machine' } : { machine };
+  if (machine === undefined) return { reason: 'machine does not exist' };
+  return otherMatches.length > 0 ? { reason: 'found more than one machine' } : { machine };
 }
 
 async function findUnit(
@@ -60,9 +60,9 @@ async function findUnit(
   machines: readonly MachineView[],
   arg: string,
 ): Promise<MachineLookup> {
-  const unit = await fleet.unit(unitNameOf(arg));
-  if (unit === undefined) return { why: 'unit does not exist' };
-  if (isGlobal(unit)) return { why: 'a global unit is on many machines' };
+  const unit = await fleet.unit(toUnitName(arg));
+  if (unit === undefined) return { reason: 'unit does not exist' };
+  if (isGlobal(unit)) return { reason: 'a global unit is on many machines' };
   const machine = machines.find(({ id }) => id === unit.machineId);
-  return machine === undefined ? { why: 'unit is not placed on any machine' } : { machine };
+  return machine === undefined ? { reason: 'unit is not placed on any machine' } : { machine };
 }

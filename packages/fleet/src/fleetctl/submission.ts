@@ -11,7 +11,7 @@ import { unitProblem } from '../model/validation.js';
 import type { UnitView } from '../model/views.js';
 import type { Context } from './context.js';
 import { readUnitBytes } from './read-file.js';
-import { unitNameOf } from './unit-words.js';
+import { toUnitName } from './unit-words.js';
 
 /**
  * For each command, the target states in which --replace may change a unit. `submit` replaces only
@@ -26,7 +26,7 @@ const replaceableStates: Readonly<Record<string, readonly TargetState[]>> = {
 type Plan = {
   readonly name: string;
   /** The unit as the cluster has it, if it exists. */
-  readonly known: UnitView | undefined;
+  readonly existing: UnitView | undefined;
   /** The contents to upload. Undefined keeps the current contents. */
   readonly file: UnitFile | undefined;
 };
@@ -36,7 +36,7 @@ export async function submitUnits(context: Context): Promise<readonly string[] |
   const { command, fleet, signal, stdout, stderr } = context;
   const plans = new Map<string, Plan>();
   const problems: string[] = [];
-  for (const arg of context.words) {
+  for (const arg of context.args) {
     const plan = await planUnit(context, arg);
     if (typeof plan === 'string') problems.push(plan);
     else plans.set(plan.name, plan);
@@ -45,7 +45,7 @@ export async function submitUnits(context: Context): Promise<readonly string[] |
     for (const problem of problems) stderr(`${problem}\n`);
     return undefined;
   }
-  for (const { name, known: existing, file } of plans.values()) {
+  for (const { name, existing, file } of plans.values()) {
     if (file === undefined) continue;
     signal.throwIfAborted();
     for (const option of unknownRequirements(file.options)) {
@@ -62,7 +62,7 @@ export async function submitUnits(context: Context): Promise<readonly string[] |
 
 /** Returns the plan for one argument, or an error message. */
 async function planUnit(context: Context, arg: string): Promise<Plan | string> {
-  const name = unitNameOf(arg);
+  const name = toUnitName(arg);
   const nameProblem = unitNameProblem(name);
   if (nameProblem !== undefined)
     return `${JSON.stringify(arg)} is not a valid unit name: ${nameProblem}`;
@@ -71,7 +71,7 @@ async function planUnit(context: Context, arg: string): Promise<Plan | string> {
   const file = await findNewUnitFile(context, arg);
   if (typeof file === 'string') return file;
   const problem = unitProblem(name, file.options);
-  return problem === undefined ? { name, known: existing, file } : `Unit ${name}: ${problem}`;
+  return problem === undefined ? { name, existing, file } : `Unit ${name}: ${problem}`;
 }
 
 /**
@@ -84,7 +84,7 @@ async function planExisting(
   existing: UnitView,
 ): Promise<Plan | string> {
   const { name } = existing;
-  const keepPlan: Plan = { name, known: existing, file: undefined };
+  const keepPlan: Plan = { name, existing, file: undefined };
   const local = await findFile(arg, signal);
   if (!flags.isOn('replace')) {
     if (typeof local === 'string') stderr(`WARNING: ${local}. Unit ${name} is left unchanged\n`);
@@ -100,7 +100,7 @@ async function planExisting(
   const problem = unitProblem(name, local.file.options);
   if (problem !== undefined) return `Unit ${name}: ${problem}`;
   if (replaceableStates[command]?.includes(existing.targetState) === true) {
-    return { name, known: existing, file: local.file };
+    return { name, existing, file: local.file };
   }
   const state = `in state '${existing.targetState}'`;
   stderr(`Warning: can not replace Unit(${name}) ${state}. Use fleetctl start --replace\n`);
@@ -115,7 +115,7 @@ async function findNewUnitFile(
   { fleet, flags, signal, stderr }: Context,
   arg: string,
 ): Promise<UnitFile | string> {
-  const name = unitNameOf(arg);
+  const name = toUnitName(arg);
   const { instance = '', template = '' } = splitUnitName(name);
   const local = await findFile(arg, signal);
   const stored = instance === '' ? undefined : await fleet.unit(template);
@@ -161,7 +161,7 @@ type LocalFile = {
  */
 async function findFile(arg: string, signal: AbortSignal): Promise<LocalFile | string | undefined> {
   const path = withUnitType(arg);
-  const { instance = '', template = '' } = splitUnitName(unitNameOf(arg));
+  const { instance = '', template = '' } = splitUnitName(toUnitName(arg));
   const instanceFile = await readUnitFile(path, false, signal);
   if (instanceFile !== undefined || instance === '') return instanceFile;
   return readUnitFile(join(dirname(path), template), true, signal);

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { poll } from '@corral/kit';
 import type { Flags } from './command-line.js';
 import type { Io } from './context.js';
-import { tunnelWords } from './ssh-program.js';
+import { tunnelCommand } from './ssh-program.js';
 
 export type Tunnel = { readonly socketPath: string; close(): void };
 
@@ -14,7 +14,7 @@ export type Tunnel = { readonly socketPath: string; close(): void };
 export async function openTunnel(flags: Flags, io: Io, target: string): Promise<Tunnel> {
   const dir = mkdtempSync(join(tmpdir(), 'fleetctl-'));
   const socketPath = join(dir, 'fleet.sock');
-  const program = io.startProgram(tunnelWords(flags, socketPath, target));
+  const program = io.startProgram(tunnelCommand(flags, socketPath, target));
   const close = (): void => {
     program.stop();
     rmSync(dir, { recursive: true, force: true });

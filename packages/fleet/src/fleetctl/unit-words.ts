@@ -5,7 +5,7 @@ import { withUnitType } from '../model/unit-name.js';
 import type { UnitView } from '../model/views.js';
 import type { Context } from './context.js';
 
-export function unitNameOf(arg: string): string {
+export function toUnitName(arg: string): string {
   return withUnitType(basename(arg));
 }
 
@@ -13,13 +13,17 @@ export function unitNameOf(arg: string): string {
  * Returns the units named by the command's arguments that exist in the cluster, and reports the
  * others on standard error.
  */
-export async function knownUnits({ words, fleet, stderr }: Context): Promise<readonly UnitView[]> {
-  if (words.length === 0) {
+export async function findExistingUnits({
+  args,
+  fleet,
+  stderr,
+}: Context): Promise<readonly UnitView[]> {
+  if (args.length === 0) {
     stderr('No units given\n');
     return [];
   }
   const unitsByName = new Map((await fleet.units()).map((unit) => [unit.name, unit]));
-  const names = [...new Set(words.map(unitNameOf))];
+  const names = [...new Set(args.map(toUnitName))];
   const existing = names.flatMap((name) => unitsByName.get(name) ?? []);
   const missing = names.filter((name) => !unitsByName.has(name));
   if (existing.length === 0) stderr('Units not found in registry\n');

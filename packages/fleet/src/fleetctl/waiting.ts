@@ -5,15 +5,21 @@ import type { UnitView } from '../model/views.js';
 import type { Context } from './context.js';
 
 /** One poll's view of a unit. `unit` is undefined if the unit no longer exists. */
-export type Seen = { readonly unit: UnitView | undefined; readonly states: readonly UnitState[] };
+export type UnitObservation = {
+  readonly unit: UnitView | undefined;
+  readonly states: readonly UnitState[];
+};
 
 export type Verdict =
   | { readonly kind: 'done' }
-  | { readonly kind: 'failed'; readonly why: string }
+  | { readonly kind: 'failed'; readonly reason: string }
   /** `reason` completes a sentence that starts with "Unit x ". */
-  | { readonly kind: 'waiting'; readonly why: string };
+  | { readonly kind: 'waiting'; readonly reason: string };
 
-export type Judge = (name: string, observation: Seen) => Promise<Verdict> | Verdict;
+export type UnitChecker = (
+  name: string,
+  observation: UnitObservation,
+) => Promise<Verdict> | Verdict;
 
 export const done: Verdict = { kind: 'done' };
 
@@ -26,7 +32,7 @@ const progressDelayMs = 5_000;
 export async function waitForUnits(
   context: Context,
   names: readonly string[],
-  checker: Judge,
+  checker: UnitChecker,
 ): Promise<boolean> {
   const { clock, flags, fleet, signal, stderr } = context;
   const attempts = flags.number('block-attempts');
@@ -40,9 +46,9 @@ export async function waitForUnits(
     const getObservation = await observeUnits(fleet, pending);
     for (const name of pending) {
       const verdict = await checker(name, getObservation(name));
-      if (verdict.kind === 'waiting') waiting.set(name, verdict.why);
+      if (verdict.kind === 'waiting') waiting.set(name, verdict.reason);
       if (verdict.kind !== 'failed') continue;
-      stderr(`Unit ${name} ${verdict.why}\n`);
+      stderr(`Unit ${name} ${verdict.reason}\n`);
       isSuccess = false;
     }
     pending = [...waiting.keys()];
@@ -67,7 +73,7 @@ export async function waitForUnits(
 async function observeUnits(
   fleet: Context['fleet'],
   names: readonly string[],
-): Promise<(name: string) => Seen> {
+): Promise<(name: string) => UnitObservation> {
   const [firstName = ''] = names;
   const isSingle = names.length === 1;
   const [units, states] = await Promise.all([

@@ -9,9 +9,9 @@ import {
 import { FleetError } from '../model/errors.js';
 import { fleetVersion } from '../model/version.js';
 import { readSettings } from './settings.js';
-import type { Environment, Key, Setting } from './settings.js';
-import { readPlace } from './sockets.js';
-import type { Place } from './sockets.js';
+import type { Environment, SettingKey, Setting } from './settings.js';
+import { parseListenAddress } from './sockets.js';
+import type { ListenAddress } from './sockets.js';
 
 export type FleetdConfig = {
   readonly isVerbose: boolean;
@@ -32,7 +32,7 @@ export type FleetdConfig = {
   readonly metadata: ReadonlyMap<string, string>;
   readonly pageLimit: number;
   /** Addresses to listen on, in addition to the sockets that systemd passes. */
-  readonly listen: readonly Place[];
+  readonly listen: readonly ListenAddress[];
   /** The port on which other machines can fetch unit reports from this one. 0 disables it. */
   readonly reportsPort: number;
   readonly isEngineDisabled: boolean;
@@ -88,9 +88,9 @@ export function readConfig(args: readonly string[], environment: Environment): C
 
 function loadConfig(file: string | undefined, environment: Environment): FleetdConfig {
   const { values, notices } = readSettings(file, environment);
-  const text = (key: Key): string | undefined => values[key].text || undefined;
-  const seconds = (key: Key): number => parseSeconds(values[key]) * 1_000;
-  const flag = (key: Key): boolean => parseBoolean(values[key]);
+  const text = (key: SettingKey): string | undefined => values[key].text || undefined;
+  const seconds = (key: SettingKey): number => parseSeconds(values[key]) * 1_000;
+  const flag = (key: SettingKey): boolean => parseBoolean(values[key]);
   if (flag('systemd_user')) {
     throw invalidSetting(
       values.systemd_user,
@@ -146,10 +146,10 @@ function parseUrls(setting: Setting): readonly string[] {
   throw invalidSetting(setting, `${JSON.stringify(invalidUrl)} is not a URL. Use http://HOST:PORT`);
 }
 
-function parseListenAddresses(setting: Setting): readonly Place[] {
+function parseListenAddresses(setting: Setting): readonly ListenAddress[] {
   if (setting.text.trim() === '') return [];
   return setting.text.split(',').map((part) => {
-    const address = readPlace(part.trim());
+    const address = parseListenAddress(part.trim());
     if (address !== undefined) return address;
     const reason = `${JSON.stringify(part.trim())} is not a valid listen address`;
     throw invalidSetting(setting, `${reason}. Use unix:///PATH or http://HOST:PORT`);
@@ -220,6 +220,6 @@ function readPem(setting: Setting): string | undefined {
   }
 }
 
-function invalidSetting({ from }: Setting, reason: string): FleetError {
-  return new FleetError('E_FLEETD_CONFIG', `${from}: ${reason}`);
+function invalidSetting({ source }: Setting, reason: string): FleetError {
+  return new FleetError('E_FLEETD_CONFIG', `${source}: ${reason}`);
 }

@@ -2,12 +2,12 @@
 import type { RequestListener } from 'node:http';
 import { EtcdClient } from '@corral/etcd-client';
 import type { EtcdClientOptions } from '@corral/etcd-client';
-import { errorMessage, processFigures, renderFamily } from '@corral/kit';
+import { errorMessage, collectProcessMetrics, renderFamily } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import type { UnitManager } from '@corral/units';
 import type { FastifyInstance } from 'fastify';
 import { Agent } from '../agent/agent.js';
-import type { FenceMemory } from '../agent/fence.js';
+import type { FenceStorage } from '../agent/fence.js';
 import { StoreMembers } from '../agent/store-members.js';
 import { createFleetApi, createReportsApi } from '../api/server.js';
 import { ClusterView } from '../registry/cluster-view.js';
@@ -40,7 +40,7 @@ export type FleetdOptions = {
   /** Returns the current address. */
   readonly publicIp: () => string;
   readonly units: UnitManager;
-  readonly fenceMemory: FenceMemory;
+  readonly fenceMemory: FenceStorage;
   readonly clock: Clock;
   readonly logger: Logger;
 };
@@ -145,7 +145,7 @@ export class Fleetd {
   }
 
   async #metrics(): Promise<string> {
-    const processLines = [...(await processFigures())].flatMap(([name, value]) =>
+    const processLines = [...(await collectProcessMetrics())].flatMap(([name, value]) =>
       renderFamily(name, name.endsWith('_total') ? 'counter' : 'gauge', [['', value]]),
     );
     return `${[...processLines, ...(this.#engine?.metrics.render() ?? [])].join('\n')}\n`;

@@ -5,9 +5,9 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { errorMessage } from '@corral/kit';
 import type { Logger } from '@corral/kit';
-import type { FenceMemory } from '../agent/fence.js';
+import type { FenceStorage } from '../agent/fence.js';
 
-export class FenceFile implements FenceMemory {
+export class FenceFile implements FenceStorage {
   readonly #path: string;
   readonly #uptimeMs: () => number;
   readonly #logger: Logger;

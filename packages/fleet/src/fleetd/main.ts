@@ -1,30 +1,30 @@
 // The entry point of fleetd, which handles settings, sockets and signals.
 import type { Server } from 'node:http';
 import {
-  dialMapFrom,
+  createDialMap,
   dialVariable,
   errorMessage,
-  homeFrom,
-  hostHere,
-  joinOwner,
+  parseNodeAddress,
+  resolveLocalHost,
+  connectToOwner,
   jsonLogger,
   systemClock,
   trustedCertificates,
   uptimeMs,
 } from '@corral/kit';
-import { unitsOfThisNode } from '@corral/units';
+import { localUnitManager } from '@corral/units';
 import { readConfig } from './config.js';
 import type { FleetdConfig } from './config.js';
 import { Fleetd } from './daemon.js';
 import type { FleetdOptions } from './daemon.js';
 import { FenceFile } from './fence-file.js';
 import { localAddress, readMachineId } from './machine.js';
-import { inheritedPlaces, serve } from './sockets.js';
+import { inheritedSockets, serve } from './sockets.js';
 
-const owner = joinOwner(process.env, () => process.exit(1));
+const owner = connectToOwner(process.env, () => process.exit(1));
 /** The node's own address, if it shares the network with its host and other nodes. */
-const nodeAddress = homeFrom(process.env[dialVariable]);
-const dialMap = dialMapFrom(process.env[dialVariable]);
+const nodeAddress = parseNodeAddress(process.env[dialVariable]);
+const dialMap = createDialMap(process.env[dialVariable]);
 let isVerbose = false;
 const logger = jsonLogger({
   clock: systemClock,
@@ -59,11 +59,11 @@ function buildOptions(config: FleetdConfig): FleetdOptions {
     etcd: {
       ...etcd,
       ca: ca === undefined ? trustedCertificates(process.env) : [ca],
-      dialMap: (host) => dialMap(hostHere(host, nodeAddress)),
+      dialMap: (host) => dialMap(resolveLocalHost(host, nodeAddress)),
     },
     machineId: readMachineId(config.machineIdFile),
     publicIp: () => config.publicIp || (nodeAddress ?? localAddress()),
-    units: unitsOfThisNode(process.env),
+    units: localUnitManager(process.env),
     fenceMemory: new FenceFile({ path: config.fenceFile, uptimeMs, logger }),
     clock: systemClock,
     logger,
@@ -84,12 +84,12 @@ async function listen({
   reportsPort,
 }: FleetdConfig): Promise<readonly Server[]> {
   const configured = addresses.map((address) =>
-    'host' in address ? { ...address, host: hostHere(address.host, nodeAddress) } : address,
+    'host' in address ? { ...address, host: resolveLocalHost(address.host, nodeAddress) } : address,
   );
-  const allAddresses = [...inheritedPlaces(process.env, process.pid), ...configured];
+  const allAddresses = [...inheritedSockets(process.env, process.pid), ...configured];
   const servers = await serve((...args) => daemon.answer(...args), allAddresses);
   if (reportsPort === 0) return servers;
-  const address = { host: hostHere('::', nodeAddress), port: reportsPort };
+  const address = { host: resolveLocalHost('::', nodeAddress), port: reportsPort };
   return [...servers, ...(await serve((...args) => daemon.report(...args), [address]))];
 }
 

@@ -36,16 +36,16 @@ export const defaults = {
   move_without_majority: 'false',
 } as const;
 
-export type Key = keyof typeof defaults;
+export type SettingKey = keyof typeof defaults;
 
 export type Setting = {
   readonly text: string;
   /** The setting's source for messages, such as `agent_ttl of /etc/fleet/fleet.conf` or `FLEET_AGENT_TTL`. */
-  readonly from: string;
+  readonly source: string;
 };
 
 export type Settings = {
-  readonly values: Readonly<Record<Key, Setting>>;
+  readonly values: Readonly<Record<SettingKey, Setting>>;
   /** Messages that say which settings were ignored, and why. */
   readonly notices: readonly string[];
 };
@@ -60,14 +60,14 @@ export function readSettings(file: string | undefined, environment: Environment)
   const notices: string[] = [];
   const settings = new Map<string, Setting>();
   for (const [key, text] of parseFile(readFile(path, file === undefined))) {
-    settings.set(key, { text, from: `${key} of ${path}` });
+    settings.set(key, { text, source: `${key} of ${path}` });
   }
   for (const key of [...Object.keys(defaults), ...unsupportedKeys]) {
     const name = `FLEET_${key.toUpperCase()}`;
     const text = environment[name] ?? '';
-    if (text !== '') settings.set(key, { text: stripQuotes(text), from: name });
+    if (text !== '') settings.set(key, { text: stripQuotes(text), source: name });
   }
-  for (const [key, { from: source }] of settings) {
+  for (const [key, { source }] of settings) {
     if (unsupportedKeys.includes(key)) {
       notices.push(`Config option ${key} is no longer supported - ignoring`);
     } else if (!(key in defaults)) {
@@ -75,7 +75,7 @@ export function readSettings(file: string | undefined, environment: Environment)
     }
   }
   const values = Object.entries(defaults).map(([key, text]) => {
-    return [key, settings.get(key) ?? { text, from: `default of ${key}` }] as const;
+    return [key, settings.get(key) ?? { text, source: `default of ${key}` }] as const;
   });
   return { values: Object.fromEntries(values) as Settings['values'], notices };
 }

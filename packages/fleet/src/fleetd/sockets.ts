@@ -5,36 +5,36 @@ import { createServer } from 'node:http';
 import type { RequestListener, Server } from 'node:http';
 import { connect } from 'node:net';
 import { dirname } from 'node:path';
-import { errorMessage, unbracketed } from '@corral/kit';
+import { errorMessage, unbracketHost } from '@corral/kit';
 import { FleetError } from '../model/errors.js';
 import type { Environment } from './settings.js';
-import { guarded } from './visitors.js';
+import { withBrowserGuard } from './visitors.js';
 
-export type Place =
+export type ListenAddress =
   | { readonly fd: number }
   | { readonly path: string }
   | { readonly host: string; readonly port: number };
 
 /** Returns the sockets that systemd passed to this process. (sd_listen_fds(3)) */
-export function inheritedPlaces(environment: Environment, pid: number): readonly Place[] {
+export function inheritedSockets(environment: Environment, pid: number): readonly ListenAddress[] {
   if (environment['LISTEN_PID'] !== String(pid)) return [];
   const count = Number(environment['LISTEN_FDS'] ?? 0);
   return Array.from({ length: Number.isInteger(count) ? count : 0 }, (_, i) => ({ fd: 3 + i }));
 }
 
 /** Parses `unix:///run/fleet.sock` or `http://127.0.0.1:49153`. Returns undefined for anything else. */
-export function readPlace(text: string): Place | undefined {
+export function parseListenAddress(text: string): ListenAddress | undefined {
   const path = /^unix:\/\/(\/.+)$/.exec(text)?.[1];
   if (path !== undefined) return { path };
   const [, host, port] = /^http:\/\/([^/]+):(\d{1,5})\/?$/.exec(text) ?? [];
   if (host === undefined || Number(port) > 65_535) return undefined;
-  return { host: unbracketed(host), port: Number(port) };
+  return { host: unbracketHost(host), port: Number(port) };
 }
 
 /** Listens on all addresses. Rejects with FleetError E_FLEETD_CONFIG if one is in use. */
 export async function serve(
   handler: RequestListener,
-  addresses: readonly Place[],
+  addresses: readonly ListenAddress[],
 ): Promise<readonly Server[]> {
   const servers: Server[] = [];
   try {
@@ -46,7 +46,7 @@ export async function serve(
   return servers;
 }
 
-async function listen(handler: RequestListener, listenAddress: Place): Promise<Server> {
+async function listen(handler: RequestListener, listenAddress: ListenAddress): Promise<Server> {
   const server = createServer();
   try {
     if ('path' in listenAddress) await removeStaleSocket(listenAddress.path);
@@ -59,7 +59,7 @@ async function listen(handler: RequestListener, listenAddress: Place): Promise<S
     // Web pages cannot reach a Unix socket, so only TCP needs the guard. A Unix socket's address is
     // a string, or null if it was inherited.
     const isTcp = address !== null && typeof address === 'object';
-    return server.on('request', isTcp ? guarded(handler) : handler);
+    return server.on('request', isTcp ? withBrowserGuard(handler) : handler);
   } catch (error) {
     const description =
       'fd' in listenAddress

@@ -4,7 +4,7 @@ import { spawn } from 'node:child_process';
 import { text } from 'node:stream/consumers';
 import type { Clock, DialMap } from '@corral/kit';
 import { runProgram } from '@corral/units';
-import type { LogOptions, UnitPlace, UnitReports } from '../api/extensions.js';
+import type { LogOptions, UnitLocation, UnitReports } from '../api/extensions.js';
 import { ApiRequests } from '../api/requests.js';
 
 export type MachineReportsOptions = {
@@ -29,7 +29,7 @@ export class MachineReports implements UnitReports {
     this.#options = options;
   }
 
-  async status(location: UnitPlace, signal: AbortSignal): Promise<string | undefined> {
+  async status(location: UnitLocation, signal: AbortSignal): Promise<string | undefined> {
     if (location.machineId !== this.#options.machineId) {
       const response = await this.#fetchRemote(location, 'status', signal);
       return response === undefined ? undefined : text(response);
@@ -39,7 +39,10 @@ export class MachineReports implements UnitReports {
     return code === commandNotFoundCode ? undefined : output;
   }
 
-  async log(location: UnitPlace, options: LogOptions): Promise<AsyncIterable<string> | undefined> {
+  async log(
+    location: UnitLocation,
+    options: LogOptions,
+  ): Promise<AsyncIterable<string> | undefined> {
     const { lines, follow, signal } = options;
     if (location.machineId === this.#options.machineId) return readJournal(location.unit, options);
     return this.#fetchRemote(location, `log?lines=${lines}&follow=${follow}`, signal);
@@ -47,7 +50,7 @@ export class MachineReports implements UnitReports {
 
   /** Returns undefined if the machine serves no reports, as is the case with the original fleetd. */
   async #fetchRemote(
-    { unit, machineId }: UnitPlace,
+    { unit, machineId }: UnitLocation,
     endpoint: string,
     signal: AbortSignal,
   ): Promise<AsyncIterable<string> | undefined> {
@@ -58,7 +61,7 @@ export class MachineReports implements UnitReports {
     const trace = (): undefined => undefined;
     const requests = new ApiRequests({
       address: { url, dialMap, tls: {} },
-      takesStale: false,
+      acceptsStale: false,
       trace,
     });
     const timeout = new AbortController();

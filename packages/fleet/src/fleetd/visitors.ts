@@ -4,8 +4,8 @@
 import { readFileSync } from 'node:fs';
 import type { RequestListener } from 'node:http';
 import { hostname, networkInterfaces } from 'node:os';
-import { refusalOfVisit } from '@corral/kit';
-import { refusal } from '../api/resource.js';
+import { checkHostAndOrigin } from '@corral/kit';
+import { errorResponse } from '../api/resource.js';
 
 /** The files and system information from which this machine's names are derived. */
 export type NameSources = {
@@ -18,12 +18,15 @@ export type NameSources = {
 };
 
 /** Rejects cross-origin requests, and requests whose Host is not this machine. */
-export function guarded(handler: RequestListener, sources = readLocalNameSources): RequestListener {
+export function withBrowserGuard(
+  handler: RequestListener,
+  sources = readLocalNameSources,
+): RequestListener {
   return (request, response) => {
     // Browsers always send a Host header, but old programs may not.
     const { host = 'localhost', origin } = request.headers;
     const name = host.replace(/:\d+$/, '').toLowerCase();
-    const reason = refusalOfVisit(
+    const reason = checkHostAndOrigin(
       { host, origin },
       isLocalName(name, sources) ? [name] : [],
       formatRemedy,
@@ -33,7 +36,7 @@ export function guarded(handler: RequestListener, sources = readLocalNameSources
       return;
     }
     response.writeHead(403, { 'Content-Type': 'application/json', Connection: 'close' });
-    response.end(JSON.stringify(refusal(403, reason).json));
+    response.end(JSON.stringify(errorResponse(403, reason).json));
   };
 }
 

@@ -65,11 +65,11 @@ function characterSetStep(set: string, isNegated: boolean): Step {
 function matches(steps: readonly Step[], name: string): boolean {
   let position = 0;
   let step = 0;
-  let star: { readonly step: number; at: number } | undefined;
+  let star: { readonly step: number; position: number } | undefined;
   while (position < name.length) {
     const currentStep = steps[step];
     if (currentStep === '*') {
-      star = { step, at: position };
+      star = { step, position };
       step += 1;
     } else if (currentStep?.(name[position] ?? '') === true) {
       step += 1;
@@ -77,8 +77,8 @@ function matches(steps: readonly Step[], name: string): boolean {
     } else if (star === undefined) {
       return false;
     } else {
-      star.at += 1;
-      position = star.at;
+      star.position += 1;
+      position = star.position;
       step = star.step + 1;
     }
   }

@@ -50,7 +50,7 @@ export function parseUnitText(
       const firstLine = line.slice(equals + 1);
       const value = readContinuedValue(firstLine, lines, lineIndex + 1);
       options.push({ section, name: line.slice(0, equals).trim(), value: value.text });
-      lineIndex += value.linesMore;
+      lineIndex += value.extraLines;
     }
   }
   return options;
@@ -93,7 +93,7 @@ function readContinuedValue(
   firstLine: string,
   lines: readonly string[],
   nextIndex: number,
-): { readonly text: string; readonly linesMore: number } {
+): { readonly text: string; readonly extraLines: number } {
   let text = firstLine;
   let extraLines = 0;
   for (let line = firstLine; line.endsWith('\\') && nextIndex + extraLines < lines.length;) {
@@ -103,7 +103,7 @@ function readContinuedValue(
     text += line;
     if (line.trim() === '') break;
   }
-  return { text: normalizeValue(text), linesMore: extraLines };
+  return { text: normalizeValue(text), extraLines };
 }
 
 /**

@@ -2,7 +2,7 @@
 // shortly after each change, and periodically in case a watch hangs on a broken connection.
 import { isEtcdError } from '@corral/etcd-client';
 import type { EtcdClient } from '@corral/etcd-client';
-import { Rounds, errorMessage } from '@corral/kit';
+import { PeriodicTask, errorMessage } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import type { Registry } from './registry.js';
 import type { Assignments } from '../model/snapshot.js';
@@ -29,14 +29,14 @@ const restFactor = 9;
 export class ClusterView {
   readonly #options: ClusterViewOptions;
   readonly #listeners = new Set<(cluster: Assignments) => void>();
-  readonly #readTask: Rounds;
+  readonly #readTask: PeriodicTask;
   #watchController = new AbortController();
   #latest: Assignments | undefined;
   #readAtMs = -Infinity;
 
   constructor(options: ClusterViewOptions) {
     this.#options = options;
-    this.#readTask = new Rounds({
+    this.#readTask = new PeriodicTask({
       clock: options.clock,
       periodMs: options.rereadMs,
       gatherMs: batchDelayMs,

@@ -5,18 +5,18 @@ import { readRequirements } from '../model/requirements.js';
 import type { Job, Machine, Run, StartRequest, UnitState } from '../model/snapshot.js';
 import { unitNameProblem } from '../model/unit-name.js';
 import type { UnitFile } from '../model/unit-text.js';
-import { readJobHash, readMachine, readTargetState, readUnitState } from './forms.js';
+import { decodeJobHash, decodeMachine, decodeTargetState, decodeUnitState } from './forms.js';
 
 /** Called for a key with an invalid value. */
 export type OnBadKey = (node: EtcdNode, reason: string) => void;
 
 /** Returns the last segment of the node's key. */
-export function nameOf(node: EtcdNode): string {
+export function keyBasename(node: EtcdNode): string {
   return node.key.slice(node.key.lastIndexOf('/') + 1);
 }
 
 function findChild(directory: EtcdNode, name: string): EtcdNode | undefined {
-  return directory.nodes.find((node) => nameOf(node) === name);
+  return directory.nodes.find((node) => keyBasename(node) === name);
 }
 
 function sortedChildren(directory: EtcdNode | undefined): readonly EtcdNode[] {
@@ -34,14 +34,14 @@ export function readMachines(
     // Metadata set by users outlives the machine's presence, so the directory may exist without
     // `object`.
     if (node === undefined) continue;
-    const machine = readMachine(node.value ?? '');
-    if (machine?.id !== nameOf(entry)) {
+    const machine = decodeMachine(node.value ?? '');
+    if (machine?.id !== keyBasename(entry)) {
       onBadKey(node, 'it is not a valid machine record');
       continue;
     }
     const metadata = new Map(machine.metadata);
     for (const override of findChild(entry, 'metadata')?.nodes ?? []) {
-      const key = nameOf(override);
+      const key = keyBasename(override);
       if (override.value === undefined || override.value === '') metadata.delete(key);
       else metadata.set(key, override.value);
     }
@@ -61,11 +61,11 @@ export function readJobEntries(
   onBadKey: OnBadKey,
 ): readonly JobEntry[] {
   return sortedChildren(directory).flatMap((entry) => {
-    const name = nameOf(entry);
+    const name = keyBasename(entry);
     const node = findChild(entry, 'object');
     // A late heartbeat can leave behind the directory of a destroyed unit.
     if (node === undefined) return [];
-    const hash = readJobHash(node.value ?? '');
+    const hash = decodeJobHash(node.value ?? '');
     const problem = unitNameProblem(name);
     if (hash === undefined || problem !== undefined) {
       onBadKey(node, problem ?? 'it does not refer to a unit file');
@@ -75,7 +75,7 @@ export function readJobEntries(
       name,
       hash,
       node,
-      targetState: readTargetState(findChild(entry, 'target-state')?.value),
+      targetState: decodeTargetState(findChild(entry, 'target-state')?.value),
       target: readMachineId(findChild(entry, 'target')),
       launchedOn: readMachineId(findChild(entry, 'job-state')),
       startRequest: readStartRequest(findChild(entry, 'generation')),
@@ -100,7 +100,7 @@ function readStartRequest(node: EtcdNode | undefined): StartRequest | undefined 
 }
 
 /** Returns the jobs whose unit file is in `files`, by name. Reuses the requirements parsed in an earlier read. */
-export function withTexts(
+export function attachUnitFiles(
   entries: readonly JobEntry[],
   cache: {
     readonly files: ReadonlyMap<string, UnitFile>;
@@ -134,12 +134,12 @@ export function readStates(
   for (const unit of sortedChildren(directory)) {
     const byMachine = new Map<string, UnitState>();
     for (const node of sortedChildren(unit)) {
-      const location = { unit: nameOf(unit), machineId: nameOf(node) };
-      const state = readUnitState(node.value ?? '', location);
+      const location = { unit: keyBasename(unit), machineId: keyBasename(node) };
+      const state = decodeUnitState(node.value ?? '', location);
       if (state === undefined) onBadKey(node, 'it is not a valid unit state');
       else byMachine.set(location.machineId, state);
     }
-    if (byMachine.size > 0) states.set(nameOf(unit), byMachine);
+    if (byMachine.size > 0) states.set(keyBasename(unit), byMachine);
   }
   return states;
 }

@@ -6,7 +6,7 @@ import type { Lease, Machine, TargetState, UnitState } from '../model/snapshot.j
 
 type Json = Readonly<Record<string, unknown>>;
 
-export function machineForm(machine: Machine): string {
+export function encodeMachine(machine: Machine): string {
   const { id, publicIp, metadata, isEngineDisabled, version } = machine;
   // Serialized by hand, because a JavaScript object would move numeric keys to the front.
   const pairs = [...metadata].sort(([a], [b]) => (a < b ? -1 : 1));
@@ -18,7 +18,7 @@ export function machineForm(machine: Machine): string {
   );
 }
 
-export function readMachine(text: string): Machine | undefined {
+export function decodeMachine(text: string): Machine | undefined {
   const json = parseObject(text);
   const id = asString(json?.['ID']);
   if (json === undefined || id === '') return undefined;
@@ -35,7 +35,7 @@ export function readMachine(text: string): Machine | undefined {
 }
 
 /** `generation` is Corral's extension. fleet ignores unknown fields. */
-export function unitStateForm(state: UnitState): string {
+export function encodeUnitState(state: UnitState): string {
   const { loadState, activeState, subState, machineId, hash, generation } = state;
   const machineState = {
     ID: machineId,
@@ -47,7 +47,7 @@ export function unitStateForm(state: UnitState): string {
   return goJson({ loadState, activeState, subState, machineState, unitHash: hash, generation });
 }
 
-export function readUnitState(
+export function decodeUnitState(
   text: string,
   location: { readonly unit: string; readonly machineId: string },
 ): UnitState | undefined {
@@ -65,12 +65,12 @@ export function readUnitState(
 }
 
 /** The hash is stored as an array of bytes here, although it is hexadecimal everywhere else. */
-export function jobForm(name: string, hash: string): string {
+export function encodeJob(name: string, hash: string): string {
   return goJson({ Name: name, UnitHash: [...Buffer.from(hash, 'hex')] });
 }
 
 /** Returns the hash of the job's unit file in hexadecimal. */
-export function readJobHash(text: string): string | undefined {
+export function decodeJobHash(text: string): string | undefined {
   const bytes = parseObject(text)?.['UnitHash'];
   if (!Array.isArray(bytes) || bytes.length !== 20) return undefined;
   const isByte = (byte: unknown): boolean =>
@@ -78,21 +78,21 @@ export function readJobHash(text: string): string | undefined {
   return bytes.every(isByte) ? Buffer.from(bytes as number[]).toString('hex') : undefined;
 }
 
-export function textForm(text: string): string {
+export function encodeUnitText(text: string): string {
   return goJson({ Raw: text });
 }
 
-export function readText(text: string): string | undefined {
+export function decodeUnitText(text: string): string | undefined {
   const raw = parseObject(text)?.['Raw'];
   return typeof raw === 'string' ? raw : undefined;
 }
 
-export function leaseForm(lease: Pick<Lease, 'machineId' | 'version'>): string {
+export function encodeLease(lease: Pick<Lease, 'machineId' | 'version'>): string {
   return goJson({ MachineID: lease.machineId, Version: lease.version });
 }
 
 /** Old engines stored only their machine ID. */
-export function readLease(text: string): Pick<Lease, 'machineId' | 'version'> {
+export function decodeLease(text: string): Pick<Lease, 'machineId' | 'version'> {
   const json = parseObject(text);
   if (json === undefined) return { machineId: text, version: 0 };
   const version = json['Version'];
@@ -103,7 +103,7 @@ export function readLease(text: string): Pick<Lease, 'machineId' | 'version'> {
 }
 
 /** An unknown state counts as inactive, so that such a unit can still be changed and destroyed. */
-export function readTargetState(text: string | undefined): TargetState {
+export function decodeTargetState(text: string | undefined): TargetState {
   return targetStates.find((state) => state === text) ?? 'inactive';
 }
 

@@ -1,7 +1,7 @@
 // The registry keys through which the engines elect their leader.
 import type { EtcdClient } from '@corral/etcd-client';
 import type { Lease } from '../model/snapshot.js';
-import { leaseForm, readLease } from './forms.js';
+import { encodeLease, decodeLease } from './forms.js';
 import { RegistryKeys } from './keys.js';
 
 const leaseParts = ['lease', 'engine-leader'];
@@ -18,21 +18,21 @@ export class LeaseKeys {
     const { node } = await this.#keys.read(leaseParts);
     if (node === undefined) return undefined;
     const ttlMs = (node.ttl ?? 0) * 1_000;
-    return { ...readLease(node.value ?? ''), ttlMs, index: node.modifiedIndex };
+    return { ...decodeLease(node.value ?? ''), ttlMs, index: node.modifiedIndex };
   }
 
   /**
    * Acquires the lease if its index is still `previousIndex`, or if it is free when that is
    * undefined. Returns the new index, or undefined if another engine was faster.
    */
-  async take(
+  async acquire(
     lease: Pick<Lease, 'machineId' | 'version' | 'ttlMs'>,
     previousIndex: number | undefined,
   ): Promise<number | undefined> {
     const condition =
       previousIndex === undefined ? { prevExist: false } : { prevIndex: previousIndex };
     const options = { ...condition, ttlMs: lease.ttlMs };
-    return (await this.#keys.write(leaseParts, leaseForm(lease), options))?.modifiedIndex;
+    return (await this.#keys.write(leaseParts, encodeLease(lease), options))?.modifiedIndex;
   }
 
   async release(index: number): Promise<void> {

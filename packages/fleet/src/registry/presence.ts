@@ -3,7 +3,7 @@
 // completed run.
 import type { EtcdClient } from '@corral/etcd-client';
 import type { Machine, UnitState } from '../model/snapshot.js';
-import { machineForm, readMachine, unitStateForm } from './forms.js';
+import { encodeMachine, decodeMachine, encodeUnitState } from './forms.js';
 import { RegistryKeys } from './keys.js';
 import type { KeyParts } from './keys.js';
 
@@ -32,10 +32,10 @@ export class Presence {
   async announce(machine: Machine): Promise<boolean> {
     const parts = this.#machineParts();
     const { node } = await this.#keys.read(parts);
-    const existing = readMachine(node?.value ?? '');
+    const existing = decodeMachine(node?.value ?? '');
     if (existing !== undefined && existing.publicIp !== machine.publicIp) return false;
     const condition = node === undefined ? { prevExist: false } : { prevIndex: node.modifiedIndex };
-    const written = await this.#keys.write(parts, machineForm(machine), {
+    const written = await this.#keys.write(parts, encodeMachine(machine), {
       ...condition,
       ttlMs: this.#ttlMs,
     });
@@ -43,7 +43,7 @@ export class Presence {
   }
 
   renew(machine: Machine): Promise<void> {
-    return this.#writeOrRefresh(this.#machineParts(), machineForm(machine));
+    return this.#writeOrRefresh(this.#machineParts(), encodeMachine(machine));
   }
 
   async leave(): Promise<void> {
@@ -52,7 +52,7 @@ export class Presence {
 
   /** Also writes the legacy `state` key for fleet before 0.9, where the last machine to write wins. */
   async report(state: UnitState): Promise<void> {
-    const encoded = unitStateForm(state);
+    const encoded = encodeUnitState(state);
     await this.#writeOrRefresh(['state', state.unit], encoded);
     await this.#writeOrRefresh(['states', state.unit, this.#machineId], encoded);
   }

@@ -8,9 +8,9 @@ import { isTemplate, unitNameProblem } from '../model/unit-name.js';
 import { unitFile } from '../model/unit-text.js';
 import type { UnitOption } from '../model/unit-text.js';
 import { unitProblem } from '../model/validation.js';
-import { readJobEntries, readMachines, readStates, withTexts } from './directories.js';
+import { readJobEntries, readMachines, readStates, attachUnitFiles } from './directories.js';
 import type { OnBadKey } from './directories.js';
-import { jobForm } from './forms.js';
+import { encodeJob } from './forms.js';
 import { RegistryKeys } from './keys.js';
 import { LeaseKeys } from './lease-keys.js';
 import { UnitTexts } from './texts.js';
@@ -57,7 +57,7 @@ export class Registry {
     ]);
     const entries = readJobEntries(jobs.node, this.#onBadKey);
     const files = await this.#texts.get(entries.map(({ hash }) => hash));
-    this.#jobs = withTexts(entries, { files, jobs: this.#jobs }, this.#onBadKey);
+    this.#jobs = attachUnitFiles(entries, { files, jobs: this.#jobs }, this.#onBadKey);
     return {
       machines: readMachines(machines.node, this.#onBadKey),
       jobs: this.#jobs,
@@ -85,7 +85,7 @@ export class Registry {
     );
     const file = unitFile(options);
     await this.#texts.store(file);
-    await this.#keys.write(['job', name, 'object'], jobForm(name, file.hash));
+    await this.#keys.write(['job', name, 'object'], encodeJob(name, file.hash));
     await this.#keys.write(['job', name, 'target-state'], targetState);
   }
 

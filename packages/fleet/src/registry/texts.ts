@@ -3,8 +3,8 @@
 import type { EtcdNode } from '@corral/etcd-client';
 import { parseUnitText, unitFile } from '../model/unit-text.js';
 import type { UnitFile } from '../model/unit-text.js';
-import { nameOf } from './directories.js';
-import { readText, textForm } from './forms.js';
+import { keyBasename } from './directories.js';
+import { decodeUnitText, encodeUnitText } from './forms.js';
 import type { RegistryKeys } from './keys.js';
 
 /** If more texts than this are missing, fetching all of them in one request is cheaper. */
@@ -28,14 +28,14 @@ export class UnitTexts {
     const files = new Map(this.#cache);
     for (const node of await this.#read(missing)) {
       const file = decodeUnitFile(node);
-      if (file !== undefined) files.set(nameOf(node), file);
+      if (file !== undefined) files.set(keyBasename(node), file);
     }
     this.#cache = new Map([...files].filter(([hash]) => requested.has(hash)));
     return this.#cache;
   }
 
   async store({ hash, text }: UnitFile): Promise<void> {
-    await this.#keys.write(['unit', hash], textForm(text), { prevExist: false });
+    await this.#keys.write(['unit', hash], encodeUnitText(text), { prevExist: false });
   }
 
   async #read(hashes: readonly string[]): Promise<readonly EtcdNode[]> {
@@ -50,7 +50,7 @@ export class UnitTexts {
 
 /** Applies no line limit, because other clients may have stored lines that are too long for new units. */
 function decodeUnitFile(node: EtcdNode): UnitFile | undefined {
-  const text = readText(node.value ?? '');
+  const text = decodeUnitText(node.value ?? '');
   if (text === undefined) return undefined;
   try {
     return unitFile(parseUnitText(text, { lineBytesMax: Infinity }));

@@ -1,13 +1,13 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { Machines } from '../support/daemon.js';
+import { AgentCluster } from '../support/daemon.js';
 import type { TestMachine } from '../support/daemon.js';
-import { useStore, valuesBelow } from '../support/store.js';
+import { useStore, readValuesUnder } from '../support/store.js';
 
 const client = useStore();
-let cluster: Machines;
+let cluster: AgentCluster;
 
 beforeEach(() => {
-  cluster = new Machines(client());
+  cluster = new AgentCluster(client());
 });
 
 afterEach(async () => {
@@ -21,7 +21,7 @@ const readStates = async (unit: string): Promise<readonly string[]> => {
   );
 };
 const waitForStates = (unit: string, ...expected: readonly string[]): Promise<void> =>
-  cluster.until(async () => expect(await readStates(unit)).toEqual(expected));
+  cluster.advanceUntil(async () => expect(await readStates(unit)).toEqual(expected));
 const pidOf = async ({ units }: TestMachine, unit: string): Promise<number | undefined> =>
   (await units.states([unit]))[0]?.mainPid;
 
@@ -60,7 +60,7 @@ describe('Agent', () => {
     await cluster.registry.setTargetState('a.service', 'loaded');
     await waitForStates('a.service', 'm1 loaded inactive');
     await cluster.launch('a.service', { text: 'Nice=5\n' });
-    await cluster.until(() => expect(units.textOf('a.service')).toContain('Nice=5'));
+    await cluster.advanceUntil(() => expect(units.textOf('a.service')).toContain('Nice=5'));
     await waitForStates('a.service', 'm1 loaded active');
     await cluster.registry.destroyUnit('a.service');
     await waitForStates('a.service');
@@ -81,7 +81,7 @@ describe('Agent', () => {
     cluster.start('m1');
     const launchedOn = async (): Promise<string | undefined> =>
       (await cluster.registry.assignments()).jobs.get('a.service')?.launchedOn;
-    await cluster.until(async () => expect(await launchedOn()).toBe('m1'));
+    await cluster.advanceUntil(async () => expect(await launchedOn()).toBe('m1'));
 
     await cluster.registry.setTargetState('a.service', 'loaded');
     await vi.waitFor(
@@ -93,7 +93,7 @@ describe('Agent', () => {
       { timeout: 10_000 },
     );
     const launchedOnAtStop = await launchedOn();
-    await cluster.until(async () => expect(await launchedOn()).toBeUndefined());
+    await cluster.advanceUntil(async () => expect(await launchedOn()).toBeUndefined());
 
     expect(launchedOnAtStop).toBe('m1');
   });
@@ -107,14 +107,20 @@ describe('Agent', () => {
       (await cluster.registry.snapshot()).states.get('a.service')?.get('m1')?.generation;
 
     const restartGeneration = await cluster.registry.startUnit('a.service', 'restart');
-    await cluster.until(async () => expect(await fulfilledGeneration()).toBe(restartGeneration));
+    await cluster.advanceUntil(async () =>
+      expect(await fulfilledGeneration()).toBe(restartGeneration),
+    );
     const secondPid = await pidOf(machine, 'a.service');
     const startGeneration = await cluster.registry.startUnit('a.service', 'start');
-    await cluster.until(async () => expect(await fulfilledGeneration()).toBe(startGeneration));
+    await cluster.advanceUntil(async () =>
+      expect(await fulfilledGeneration()).toBe(startGeneration),
+    );
     const thirdPid = await pidOf(machine, 'a.service');
     machine.units.set('a.service', { activeState: 'failed', subState: 'failed' });
     const lastGeneration = await cluster.registry.startUnit('a.service', 'start');
-    await cluster.until(async () => expect(await fulfilledGeneration()).toBe(lastGeneration));
+    await cluster.advanceUntil(async () =>
+      expect(await fulfilledGeneration()).toBe(lastGeneration),
+    );
 
     expect(secondPid).not.toBe(firstPid);
     expect(thirdPid).toBe(secondPid);
@@ -136,10 +142,10 @@ describe('Agent', () => {
   it('runs nothing and logs an error if another machine has the same ID', async () => {
     await cluster.launch('a.service', { on: 'm1' });
     cluster.start('m1');
-    await cluster.until(async () => expect(await readStates('a.service')).toHaveLength(1));
+    await cluster.advanceUntil(async () => expect(await readStates('a.service')).toHaveLength(1));
 
     const { log, units } = cluster.start('m1', { publicIp: '10.0.0.2' });
-    await cluster.until(() => expect(log.lines).not.toEqual([]));
+    await cluster.advanceUntil(() => expect(log.lines).not.toEqual([]));
 
     expect(log.lines).toMatchObject([
       { fields: { error: 'another machine has the same machine ID, m1' } },
@@ -191,12 +197,12 @@ describe('Agent', () => {
       return Promise.reject(new Error(`${verb} ${unit}: bad unit file setting`));
     };
     await cluster.launch('a.service', { on: 'm1' });
-    await cluster.until(() => expect(starts).toBe(1));
+    await cluster.advanceUntil(() => expect(starts).toBe(1));
 
-    await cluster.pass(20_000);
+    await cluster.advance(20_000);
     const startsAfterWaiting = starts;
     await cluster.launch('a.service', { text: 'Nice=5\n' });
-    await cluster.until(() => expect(starts).toBe(2));
+    await cluster.advanceUntil(() => expect(starts).toBe(2));
 
     expect(startsAfterWaiting).toBe(1);
     expect(await readStates('a.service')).toEqual(['m1 bad-setting inactive']);
@@ -206,7 +212,9 @@ describe('Agent', () => {
   it('lets a slowly stopping unit block only the units that conflict with it', async () => {
     await cluster.launch('slow.service', { on: 'm1' });
     const { units } = cluster.start('m1');
-    await cluster.until(async () => expect(await readStates('slow.service')).toHaveLength(1));
+    await cluster.advanceUntil(async () =>
+      expect(await readStates('slow.service')).toHaveLength(1),
+    );
     const unload = units.unload.bind(units);
     let finishUnload = (): void => undefined;
     units.unload = async (unit) => {
@@ -217,22 +225,26 @@ describe('Agent', () => {
     await cluster.registry.destroyUnit('slow.service');
     await cluster.launch('next.service', { on: 'm1', text: '[X-Fleet]\nConflicts=slow.service' });
     await cluster.launch('other.service', { on: 'm1' });
-    await cluster.until(async () => expect(await readStates('other.service')).toHaveLength(1));
+    await cluster.advanceUntil(async () =>
+      expect(await readStates('other.service')).toHaveLength(1),
+    );
     const statesWhileBlocked = await readStates('next.service');
     finishUnload();
 
-    await cluster.until(async () => expect(await readStates('next.service')).toHaveLength(1));
+    await cluster.advanceUntil(async () =>
+      expect(await readStates('next.service')).toHaveLength(1),
+    );
     expect(statesWhileBlocked).toEqual([]);
   });
 
   it('removes its units and its machine from the registry on close', async () => {
     await cluster.launch('a.service', { on: 'm1' });
     const { agent, units } = cluster.start('m1');
-    await cluster.until(async () => expect(await readStates('a.service')).toHaveLength(1));
+    await cluster.advanceUntil(async () => expect(await readStates('a.service')).toHaveLength(1));
 
     await agent.close();
 
-    const remaining = await valuesBelow(client(), cluster.prefix);
+    const remaining = await readValuesUnder(client(), cluster.prefix);
     expect([...remaining.keys()].filter((key) => /^(states|machines)|job-state/.test(key))).toEqual(
       [],
     );
@@ -255,7 +267,7 @@ describe('a new agent after a crash', () => {
     cluster.start('m1', first);
 
     await waitForStates('b.service');
-    await cluster.until(() => expect(first.units.calls).toContain('daemon-reload'));
+    await cluster.advanceUntil(() => expect(first.units.calls).toContain('daemon-reload'));
     expect(first.units.calls).toEqual(['unload b.service', 'daemon-reload']);
     expect(await pidOf(first, 'a.service')).toBe(pid);
   });
@@ -267,19 +279,19 @@ describe('an agent that cannot reach the store', () => {
     await cluster.launch('a.service', { on: 'm1' });
     const machine = cluster.start('m1');
     await waitForStates('a.service', 'm1 loaded active');
-    await cluster.pass(30_000, machine.line);
+    await cluster.advance(30_000, machine.connection);
     return machine;
   }
 
   it('keeps units running for most of a TTL, and stops them before others may start them', async () => {
     await cluster.launch('g.service', { text: '[X-Fleet]\nGlobal=true' });
-    const { units, line: connection } = await startMachine();
+    const { units, connection } = await startMachine();
     await waitForStates('g.service', 'm1 loaded active');
 
     connection.isCut = true;
-    await cluster.pass(21_000);
+    await cluster.advance(21_000);
     const stoppedEarly = units.calls.includes('stop a.service');
-    await cluster.pass(9_000);
+    await cluster.advance(9_000);
 
     expect(stoppedEarly).toBe(false);
     expect(units.calls).toContain('stop a.service');
@@ -287,27 +299,27 @@ describe('an agent that cannot reach the store', () => {
   });
 
   it('keeps units running while the store has no quorum, and stops them one TTL after the last proof', async () => {
-    const { units, line: connection, store } = await startMachine();
+    const { units, connection, store } = await startMachine();
 
     connection.isCut = true;
-    store.answers = ['refused', 'silent', 'has no leader'];
-    await cluster.pass(120_000);
-    store.answers = ['refused', 'silent', 'silent'];
-    await cluster.pass(25_000);
+    store.probeResults = ['refused', 'silent', 'has no leader'];
+    await cluster.advance(120_000);
+    store.probeResults = ['refused', 'silent', 'silent'];
+    await cluster.advance(25_000);
     const stoppedEarly = units.calls.includes('stop a.service');
-    await cluster.pass(5_000);
+    await cluster.advance(5_000);
 
     expect(stoppedEarly).toBe(false);
     expect(units.calls).toContain('stop a.service');
   });
 
   it('stops units if the outage is too short for engines to have noticed', async () => {
-    const { units, line: connection, store } = await startMachine();
+    const { units, connection, store } = await startMachine();
 
     connection.isCut = true;
-    await cluster.pass(20_000);
-    store.answers = ['refused', 'refused', 'silent'];
-    await cluster.pass(10_000);
+    await cluster.advance(20_000);
+    store.probeResults = ['refused', 'refused', 'silent'];
+    await cluster.advance(10_000);
 
     expect(units.calls).toContain('stop a.service');
   });
@@ -318,9 +330,9 @@ describe('an agent that cannot reach the store', () => {
   ])(
     'waits for a fresh read after reconnecting, and then %s',
     async (_, target, call, activeState) => {
-      const { units, line: connection } = await startMachine();
+      const { units, connection } = await startMachine();
       connection.isCut = true;
-      await cluster.pass(31_000);
+      await cluster.advance(31_000);
       units.calls.length = 0;
       await cluster.unplace('a.service', 'm1');
       await cluster.place('a.service', target);
@@ -328,10 +340,10 @@ describe('an agent that cannot reach the store', () => {
       // The heartbeat recovers before the agent can read the current placements.
       connection.isCut = false;
       connection.cutKeys = /\/job$/;
-      await cluster.pass(11_000, connection);
+      await cluster.advance(11_000, connection);
       const callsBeforeRead = [...units.calls];
       connection.cutKeys = undefined;
-      await cluster.until(() => expect(units.calls).toContain(call));
+      await cluster.advanceUntil(() => expect(units.calls).toContain(call));
 
       expect(callsBeforeRead).toEqual([]);
       expect(await units.states(['a.service'])).toMatchObject([{ activeState }]);
@@ -345,7 +357,7 @@ describe('oneshot units', () => {
   it('runs a oneshot on only one machine, until a user requests another start', async () => {
     await cluster.launch('a.service', { on: 'm1', text });
     const first = cluster.start('m1');
-    await cluster.until(async () => {
+    await cluster.advanceUntil(async () => {
       const { jobs } = await cluster.registry.assignments();
       expect(jobs.get('a.service')?.run?.isCompleted).toBe(true);
     });
@@ -353,17 +365,17 @@ describe('oneshot units', () => {
     await cluster.unplace('a.service', 'm1');
     await cluster.place('a.service', 'm2');
 
-    const { units, line: connection } = cluster.start('m2');
-    await cluster.until(async () =>
+    const { units, connection } = cluster.start('m2');
+    await cluster.advanceUntil(async () =>
       expect(await readStates('a.service')).toContain('m2 loaded inactive'),
     );
     connection.isCut = true;
-    await cluster.pass(31_000);
+    await cluster.advance(31_000);
     connection.isCut = false;
-    await cluster.pass(11_000, connection);
+    await cluster.advance(11_000, connection);
     const callsAfterMove = [...units.calls];
     await cluster.registry.startUnit('a.service', 'start');
-    await cluster.until(() => expect(units.calls).toContain('start a.service'));
+    await cluster.advanceUntil(() => expect(units.calls).toContain('start a.service'));
 
     expect(callsAfterMove).toEqual(['load a.service', 'daemon-reload']);
   });
@@ -371,13 +383,13 @@ describe('oneshot units', () => {
   it('runs a oneshot with RemainAfterExit= again on each new machine', async () => {
     await cluster.launch('a.service', { on: 'm1', text: `${text}RemainAfterExit=yes\n` });
     const first = cluster.start('m1');
-    await cluster.until(async () => expect(await readStates('a.service')).toHaveLength(1));
+    await cluster.advanceUntil(async () => expect(await readStates('a.service')).toHaveLength(1));
     await first.crash();
     await cluster.unplace('a.service', 'm1');
     await cluster.place('a.service', 'm2');
 
     const { units } = cluster.start('m2');
 
-    await cluster.until(() => expect(units.calls).toContain('start a.service'));
+    await cluster.advanceUntil(() => expect(units.calls).toContain('start a.service'));
   });
 });

@@ -53,13 +53,13 @@ it('distinguishes serving, leaderless, stopped and silent members', async () => 
   const members = createStoreMembers(() =>
     stubs.map(({ url }, i) => member(['a1', 'b2', 'c3', 'd4'][i]!, url)),
   );
-  await members.learn();
+  await members.refresh();
 
   follower!.leader = () => 503;
   await stopped!.stop();
   silent!.leader = () => undefined;
 
-  expect(await members.ask()).toEqual(['has a leader', 'has no leader', 'refused', 'silent']);
+  expect(await members.probeAll()).toEqual(['has a leader', 'has no leader', 'refused', 'silent']);
 });
 
 it('counts a refused connection only at a URL where that member has responded before', async () => {
@@ -71,9 +71,9 @@ it('counts a refused connection only at a URL where that member has responded be
     member('d4', refusedUrl),
   ]);
   const refusedUrl = await refusingUrl();
-  await members.learn();
+  await members.refresh();
 
   await local.stop();
 
-  expect(await members.ask()).toEqual(['refused', 'silent', 'silent', 'silent']);
+  expect(await members.probeAll()).toEqual(['refused', 'silent', 'silent', 'silent']);
 });

@@ -1,6 +1,6 @@
 // The responses of fleet's API v1, against a real store.
 import { systemClock } from '@corral/kit';
-import type { Answer } from '@corral/kit/testing';
+import type { RawResponse } from '@corral/kit/testing';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { createFleetApi } from '../../src/api/server.js';
 import { TestApi } from '../support/api.js';
@@ -25,8 +25,8 @@ const put = (
   unit: string,
   body: unknown,
   headers: Record<string, string> = jsonHeaders,
-): Promise<Answer> =>
-  api.ask('PUT', `/fleet/v1/units/${unit}`, { body: JSON.stringify(body), headers });
+): Promise<RawResponse> =>
+  api.request('PUT', `/fleet/v1/units/${unit}`, { body: JSON.stringify(body), headers });
 const errorBody = (code: number, message: string): string =>
   JSON.stringify({ error: { code, message } });
 const targetStateOf = async (unit: string): Promise<string | undefined> =>
@@ -54,7 +54,7 @@ describe('paths and methods', () => {
     ['GET', '/fleet/v2/units', 404, ''],
     ['GET', '/metrics', 404, ''],
   ])('responds to %s %s with %i %j', async (method, path, status, message) => {
-    const response = await api.ask(method, path);
+    const response = await api.request(method, path);
 
     expect([response.status, response.body]).toEqual([status, errorBody(status, message)]);
     expect(response.headers).toMatchObject({
@@ -64,7 +64,7 @@ describe('paths and methods', () => {
   });
 
   it('serves the discovery document for client libraries', async () => {
-    const response = await api.ask('GET', '/v1-alpha/discovery');
+    const response = await api.request('GET', '/v1-alpha/discovery');
 
     expect(JSON.parse(response.body)).toMatchObject({ id: 'fleet:v1', rootUrl: '$ENDPOINT/' });
   });
@@ -77,8 +77,8 @@ describe('/units', () => {
     await cluster.submit('c.service', 'inactive', '[Service]\nEnvironment=\nExecStart=/bin/a\n');
     await cluster.submit('a@1.service');
 
-    const first = await api.ask('GET', '/fleet/v1/units?alt=json');
-    const second = await api.ask('GET', '/v1-alpha/units?nextPageToken=AgACAA==');
+    const first = await api.request('GET', '/fleet/v1/units?alt=json');
+    const second = await api.request('GET', '/v1-alpha/units?nextPageToken=AgACAA==');
 
     expect(first.body).toBe(
       JSON.stringify({
@@ -107,19 +107,19 @@ describe('/units', () => {
   });
 
   it('returns an empty object if there are no units', async () => {
-    expect((await api.ask('GET', '/fleet/v1/units')).body).toBe('{}');
+    expect((await api.request('GET', '/fleet/v1/units')).body).toBe('{}');
   });
 
   it('gets a unit by its URL-encoded name', async () => {
     await cluster.submit('a@1.service');
 
-    const response = await api.ask('GET', '/fleet/v1/units/a%401.service?alt=json');
+    const response = await api.request('GET', '/fleet/v1/units/a%401.service?alt=json');
 
     expect([response.status, JSON.parse(response.body)]).toMatchObject([
       200,
       { name: 'a@1.service' },
     ]);
-    expect(await api.ask('GET', '/fleet/v1/units/b.service')).toMatchObject({
+    expect(await api.request('GET', '/fleet/v1/units/b.service')).toMatchObject({
       status: 404,
       body: errorBody(404, 'unit does not exist'),
     });
@@ -202,8 +202,8 @@ describe('/units', () => {
 
   it('accepts only JSON bodies', async () => {
     const path = '/fleet/v1/units/a.service';
-    const send = (headers: Record<string, string | string[]>, body = '{}'): Promise<Answer> =>
-      api.ask('PUT', path, { body, headers });
+    const send = (headers: Record<string, string | string[]>, body = '{}'): Promise<RawResponse> =>
+      api.request('PUT', path, { body, headers });
 
     const unsupportedTypeError = errorBody(415, 'only acceptable Content-Type is application/json');
     expect((await send({ 'Content-Type': 'text/plain' })).body).toBe(unsupportedTypeError);
@@ -223,7 +223,7 @@ describe('/units', () => {
     await cluster.addMachine('m1');
     await cluster.run('a.service', 'm1');
     const getUnit = async (): Promise<unknown> =>
-      JSON.parse((await api.ask('GET', '/fleet/v1/units/a.service')).body);
+      JSON.parse((await api.request('GET', '/fleet/v1/units/a.service')).body);
 
     await put('a.service', { desiredState: 'loaded' });
     await cluster.agent('m1').clearLaunched('a.service');
@@ -242,12 +242,12 @@ describe('/units', () => {
   it('destroys a unit', async () => {
     await cluster.submit('a.service');
 
-    expect(await api.ask('DELETE', '/fleet/v1/units/a.service')).toMatchObject({ status: 204 });
-    expect(await api.ask('DELETE', '/fleet/v1/units/a.service')).toMatchObject({
+    expect(await api.request('DELETE', '/fleet/v1/units/a.service')).toMatchObject({ status: 204 });
+    expect(await api.request('DELETE', '/fleet/v1/units/a.service')).toMatchObject({
       status: 404,
       body: errorBody(404, 'unit does not exist'),
     });
-    expect((await api.ask('DELETE', '/fleet/v1/units/..%2Fmachines')).status).toBe(404);
+    expect((await api.request('DELETE', '/fleet/v1/units/..%2Fmachines')).status).toBe(404);
   });
 });
 
@@ -262,7 +262,7 @@ describe('/state', () => {
     await cluster.report('a.service', 'm2');
     await cluster.report('a.service', 'm1', { activeState: 'failed', subState: 'failed' });
     const list = async (query: string): Promise<unknown> =>
-      JSON.parse((await api.ask('GET', `/fleet/v1/state${query}`)).body);
+      JSON.parse((await api.request('GET', `/fleet/v1/state${query}`)).body);
 
     expect(await list('')).toMatchObject({
       nextPageToken: 'AgACAA==',
@@ -288,7 +288,8 @@ describe('/state', () => {
     await cluster.run('a.service', 'm2');
     await cluster.report('a.service', 'm1', { activeState: 'inactive' });
     await cluster.submit('b.service', 'launched');
-    const get = (unit: string): Promise<Answer> => api.ask('GET', `/fleet/v1/state/${unit}`);
+    const get = (unit: string): Promise<RawResponse> =>
+      api.request('GET', `/fleet/v1/state/${unit}`);
 
     expect(JSON.parse((await get('a.service')).body)).toMatchObject({ machineID: 'm2' });
     expect(await get('b.service')).toMatchObject({ status: 200, body: '{}' });
@@ -297,8 +298,8 @@ describe('/state', () => {
 });
 
 describe('/machines', () => {
-  const patch = (operations: unknown): Promise<Answer> =>
-    api.ask('PATCH', '/fleet/v1/machines', {
+  const patch = (operations: unknown): Promise<RawResponse> =>
+    api.request('PATCH', '/fleet/v1/machines', {
       body: JSON.stringify(operations),
       headers: jsonHeaders,
     });
@@ -307,7 +308,7 @@ describe('/machines', () => {
     await cluster.addMachine('m2', { publicIp: '', metadata: new Map() });
     await cluster.addMachine('m1');
 
-    expect((await api.ask('GET', '/fleet/v1/machines')).body).toBe(
+    expect((await api.request('GET', '/fleet/v1/machines')).body).toBe(
       '{"machines":[{"id":"m1","metadata":{"region":"eu"},"primaryIP":"10.0.0.1"},{"id":"m2"}]}',
     );
   });

@@ -4,7 +4,7 @@ import { request } from 'node:http';
 import type { IncomingMessage } from 'node:http';
 import { systemClock } from '@corral/kit';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { LogOptions, UnitPlace, UnitReports } from '../../src/api/extensions.js';
+import type { LogOptions, UnitLocation, UnitReports } from '../../src/api/extensions.js';
 import { createFleetApi } from '../../src/api/server.js';
 import { TestApi } from '../support/api.js';
 import { TestCluster } from '../support/cluster.js';
@@ -17,13 +17,13 @@ let api: TestApi;
 let followEnded: Promise<void>;
 
 const reports: UnitReports = {
-  status: ({ unit, machineId }: UnitPlace) => Promise.resolve(`● ${unit} on ${machineId}\n`),
+  status: ({ unit, machineId }: UnitLocation) => Promise.resolve(`● ${unit} on ${machineId}\n`),
   log: (location, options) =>
     Promise.resolve(location.machineId === 'm3' ? undefined : fakeLogLines(location, options)),
 };
 
 async function* fakeLogLines(
-  { unit, machineId }: UnitPlace,
+  { unit, machineId }: UnitLocation,
   { lines, follow, signal }: LogOptions,
 ): AsyncGenerator<string> {
   yield `${unit} ${machineId} ${lines}\n`;
@@ -54,7 +54,7 @@ describe('status and log endpoints', () => {
     ['units/all.service/log', 409, 'specify one with machineID='],
     ['units/a.service/log?lines=x', 400, 'lines is not a number'],
   ])('responds to %s with %i', async (path, status, text) => {
-    const response = await api.ask('GET', `/ext/v1/${path}`);
+    const response = await api.request('GET', `/ext/v1/${path}`);
 
     expect([response.status, response.body]).toEqual([status, expect.stringContaining(text)]);
   });
@@ -75,7 +75,7 @@ describe('status and log endpoints', () => {
 
 describe('start requests', () => {
   it('records a restart request for a unit that is already launched', async () => {
-    const response = await api.ask('POST', '/ext/v1/units/all.service/restart');
+    const response = await api.request('POST', '/ext/v1/units/all.service/restart');
 
     const { startRequest } = (await cluster.registry.snapshot()).jobs.get('all.service')!;
     expect(startRequest?.command).toBe('restart');
@@ -88,11 +88,11 @@ describe('start requests', () => {
   it('rejects a missing unit and a template', async () => {
     await cluster.submit('a@.service');
 
-    expect((await api.ask('POST', '/ext/v1/units/b.service/start')).status).toBe(404);
-    expect((await api.ask('POST', '/ext/v1/units/a@.service/start')).status).toBe(400);
+    expect((await api.request('POST', '/ext/v1/units/b.service/start')).status).toBe(404);
+    expect((await api.request('POST', '/ext/v1/units/a@.service/start')).status).toBe(400);
   });
 });
 
 it("serves the daemon's metrics", async () => {
-  expect((await api.ask('GET', '/metrics')).body).toBe('fleet_x 1\n');
+  expect((await api.request('GET', '/metrics')).body).toBe('fleet_x 1\n');
 });

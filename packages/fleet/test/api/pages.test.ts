@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { pageOf, pageToken } from '../../src/api/pages.js';
+import { paginate, pageToken } from '../../src/api/pages.js';
 
 const items = Array.from({ length: 200 }, (_, i) => i);
 const page = (query: string, limit = 100): unknown =>
-  pageOf(items, new URLSearchParams(query), limit);
+  paginate(items, new URLSearchParams(query), limit);
 
 describe('pagination', () => {
   it("encodes the next page's token as fleet does", () => {

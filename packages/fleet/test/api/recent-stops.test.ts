@@ -13,8 +13,8 @@ it('reports the real state if the first read comes several seconds after the sto
     ...({ targetState: 'loaded', currentState: 'loaded' } as const),
   };
 
-  stops.note({ name: 'a.service', targetState: 'launched' }, 'loaded');
+  stops.record({ name: 'a.service', targetState: 'launched' }, 'loaded');
   await clock.advance(5_000);
 
-  expect(stops.look(view)).toEqual(view);
+  expect(stops.adjustForRead(view)).toEqual(view);
 });

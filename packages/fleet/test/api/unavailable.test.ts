@@ -6,12 +6,12 @@ import { createFleetApi } from '../../src/api/server.js';
 import { Registry } from '../../src/registry/registry.js';
 import type { Snapshot } from '../../src/model/snapshot.js';
 import { TestApi } from '../support/api.js';
-import { machineOf } from '../support/placing.js';
+import { buildMachine } from '../support/placing.js';
 
 const clock = new ManualClock();
 const log = new RecordingLog();
 const lastSnapshot: Snapshot = {
-  machines: new Map([['m1', machineOf('m1')]]),
+  machines: new Map([['m1', buildMachine('m1')]]),
   jobs: new Map(),
   states: new Map(),
   lease: undefined,
@@ -47,7 +47,7 @@ describe('the API without etcd', () => {
     ['GET', '/fleet/v1/state/a.service'],
     ['DELETE', '/fleet/v1/units/a.service'],
   ])('responds to %s %s with 503 and the reason', async (method, path) => {
-    const response = await api.ask(method, path);
+    const response = await api.request(method, path);
 
     expect([response.status, response.body]).toEqual([
       503,
@@ -59,16 +59,16 @@ describe('the API without etcd', () => {
   it('serves the last snapshot with its age to clients that accept stale data', async () => {
     const failingSnapshot = registry.snapshot.bind(registry);
     registry.snapshot = () => Promise.resolve(lastSnapshot);
-    await api.ask('GET', '/fleet/v1/machines');
+    await api.request('GET', '/fleet/v1/machines');
     registry.snapshot = failingSnapshot;
     await clock.advance(3_500);
 
     const headers = { 'Cache-Control': 'max-stale' };
-    const staleResponse = await api.ask('GET', '/fleet/v1/machines', { headers });
+    const staleResponse = await api.request('GET', '/fleet/v1/machines', { headers });
 
     expect([staleResponse.status, staleResponse.headers.age]).toEqual([200, '4']);
     expect(staleResponse.body).toBe('{"machines":[{"id":"m1","primaryIP":"10.0.0.1"}]}');
-    expect((await api.ask('GET', '/fleet/v1/machines')).status).toBe(503);
+    expect((await api.request('GET', '/fleet/v1/machines')).status).toBe(503);
   });
 });
 
@@ -80,7 +80,7 @@ it.each([
 ])('responds with %i if the registry fails with %s', async (status, error) => {
   registry.snapshot = () => Promise.reject(error);
 
-  const response = await api.ask('GET', '/fleet/v1/units');
+  const response = await api.request('GET', '/fleet/v1/units');
 
   expect(response.status).toBe(status);
   if (status === 500) expect(response.body).toBe('{"error":{"code":500,"message":""}}');

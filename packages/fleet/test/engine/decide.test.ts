@@ -1,16 +1,16 @@
 import { describe, expect, it } from 'vitest';
 import { decide } from '../../src/engine/decide.js';
 import type { Decision, DecisionOptions } from '../../src/engine/decide.js';
-import { remember } from '../../src/engine/memory.js';
-import type { Memory } from '../../src/engine/memory.js';
-import { unitsOn } from '../../src/engine/units-on-machine.js';
+import { updateMemory } from '../../src/engine/memory.js';
+import type { EngineMemory } from '../../src/engine/memory.js';
+import { desiredUnitsOn } from '../../src/engine/units-on-machine.js';
 import type { Assignments } from '../../src/model/snapshot.js';
-import { carriedOut, clusterOf, targetsOf } from '../support/placing.js';
-import type { UnitPlan } from '../support/placing.js';
+import { applyTasks, buildCluster, placementsByUnit } from '../support/placing.js';
+import type { UnitSpec } from '../support/placing.js';
 
 const defaultOptions: DecisionOptions = {
   nowMs: 1_000_000,
-  memory: { storeSinceMs: 0, seenMs: new Map() },
+  memory: { storeSinceMs: 0, lastSeenMs: new Map() },
   agentTtlMs: 30_000,
   movesInMinority: false,
 };
@@ -18,11 +18,11 @@ const threeMachines = { m1: {}, m2: {}, m3: {} };
 
 /** Returns the placements after one scheduling round. */
 function placeOnce(
-  machines: Parameters<typeof clusterOf>[0],
-  units: Readonly<Record<string, UnitPlan>>,
+  machines: Parameters<typeof buildCluster>[0],
+  units: Readonly<Record<string, UnitSpec>>,
 ): Readonly<Record<string, string>> {
-  const cluster = clusterOf(machines, units);
-  return targetsOf(carriedOut(cluster, decide(cluster, defaultOptions).tasks));
+  const cluster = buildCluster(machines, units);
+  return placementsByUnit(applyTasks(cluster, decide(cluster, defaultOptions).tasks));
 }
 
 describe('placing a unit', () => {
@@ -46,7 +46,7 @@ describe('placing a unit', () => {
   it.each([
     ['that is inactive', 'a.service', { state: 'inactive' }],
     ['that is a template', 'a@.service', {}],
-    ['that is global', 'a.service', { asks: ['Global=true'] }],
+    ['that is global', 'a.service', { xFleet: ['Global=true'] }],
   ] as const)('gives no machine to a unit %s', (_, name, spec) => {
     expect(placeOnce(threeMachines, { [name]: spec })).toEqual({});
     expect(placeOnce(threeMachines, { [name]: { ...spec, on: 'm1' } })).toEqual({});
@@ -56,9 +56,9 @@ describe('placing a unit', () => {
     const machines = { '1111111122222222': {}, '3333333344444444': {} };
 
     const placements = placeOnce(machines, {
-      'a.service': { asks: ['MachineID=3333333344444444'] },
-      'b.service': { asks: ['MachineID=33333333'] },
-      'c.service': { asks: ['MachineID=3333'] },
+      'a.service': { xFleet: ['MachineID=3333333344444444'] },
+      'b.service': { xFleet: ['MachineID=33333333'] },
+      'c.service': { xFleet: ['MachineID=3333'] },
     });
 
     expect(placements).toEqual({
@@ -79,14 +79,14 @@ describe('placing a unit', () => {
       'MachineMetadata=disk=ssd',
     ];
 
-    expect(placeOnce(machines, { 'a.service': { asks: xFleet, on: 'm1' } })).toEqual({
+    expect(placeOnce(machines, { 'a.service': { xFleet, on: 'm1' } })).toEqual({
       'a.service': 'm2',
     });
   });
 });
 
 describe('conflicting units', () => {
-  const exclusive = { asks: ['Conflicts=web@*.service'] };
+  const exclusive = { xFleet: ['Conflicts=web@*.service'] };
 
   it('spreads them over machines, and leaves the excess unplaced', () => {
     const units = Object.fromEntries([1, 2, 3, 4].map((i) => [`web@${i}.service`, exclusive]));
@@ -99,16 +99,19 @@ describe('conflicting units', () => {
   });
 
   it('honors a one-sided conflict, and keeps the first by name in place', () => {
-    const units = { 'a.service': { on: 'm1' }, 'b.service': { asks: ['Conflicts=a.*'], on: 'm1' } };
+    const units = {
+      'a.service': { on: 'm1' },
+      'b.service': { xFleet: ['Conflicts=a.*'], on: 'm1' },
+    };
 
     expect(placeOnce(threeMachines, units)).toEqual({ 'a.service': 'm1', 'b.service': 'm2' });
   });
 
   it('avoids machines with a conflicting global unit, but does not move for a later one', () => {
-    const globalUnit = { asks: ['Global=true', 'MachineMetadata=disk=ssd'] };
+    const globalUnit = { xFleet: ['Global=true', 'MachineMetadata=disk=ssd'] };
     const xFleet = ['Conflicts=g.service'];
-    const units = { 'a.service': { asks: xFleet }, 'g.service': globalUnit };
-    const placedFirst = { 'a.service': { asks: xFleet, on: 'm1' }, 'g.service': globalUnit };
+    const units = { 'a.service': { xFleet }, 'g.service': globalUnit };
+    const placedFirst = { 'a.service': { xFleet, on: 'm1' }, 'g.service': globalUnit };
 
     expect(placeOnce({ m1: { disk: 'ssd' }, m2: {} }, units)).toEqual({ 'a.service': 'm2' });
     expect(placeOnce({ m1: { disk: 'ssd' } }, units)).toEqual({});
@@ -121,8 +124,8 @@ describe('units with MachineOf=', () => {
     const machines = { m1: {}, m2: { disk: 'ssd' } };
     const units = {
       'db.service': {},
-      'db-backup.service': { asks: ['MachineOf=db.service', 'MachineMetadata=disk=ssd'] },
-      'db-watch.service': { asks: ['MachineOf=db-backup.service'] },
+      'db-backup.service': { xFleet: ['MachineOf=db.service', 'MachineMetadata=disk=ssd'] },
+      'db-watch.service': { xFleet: ['MachineOf=db-backup.service'] },
       'other.service': { on: 'm2' },
     };
 
@@ -134,8 +137,8 @@ describe('units with MachineOf=', () => {
 
   it('moves a group together', () => {
     const units = {
-      'db.service': { asks: ['MachineID=m2'], on: 'm1' },
-      'watch.service': { asks: ['MachineOf=db.service'], on: 'm1' },
+      'db.service': { xFleet: ['MachineID=m2'], on: 'm1' },
+      'watch.service': { xFleet: ['MachineOf=db.service'], on: 'm1' },
     };
 
     expect(placeOnce(threeMachines, units)).toEqual({ 'db.service': 'm2', 'watch.service': 'm2' });
@@ -144,8 +147,8 @@ describe('units with MachineOf=', () => {
   it('places part of a group if no machine can take all of it', () => {
     const units = {
       'db.service': {},
-      'odd.service': { asks: ['MachineOf=db.service', 'MachineMetadata=disk=ssd'] },
-      'lost.service': { asks: ['MachineOf=db.service', 'MachineOf=missing.service'] },
+      'odd.service': { xFleet: ['MachineOf=db.service', 'MachineMetadata=disk=ssd'] },
+      'lost.service': { xFleet: ['MachineOf=db.service', 'MachineOf=missing.service'] },
     };
 
     expect(placeOnce(threeMachines, units)).toEqual({ 'db.service': 'm1' });
@@ -153,8 +156,8 @@ describe('units with MachineOf=', () => {
 
   it('places a unit next to a global peer', () => {
     const units = {
-      'agent.service': { asks: ['Global=true', 'MachineMetadata=disk=ssd'] },
-      'watch.service': { asks: ['MachineOf=agent.service'] },
+      'agent.service': { xFleet: ['Global=true', 'MachineMetadata=disk=ssd'] },
+      'watch.service': { xFleet: ['MachineOf=agent.service'] },
     };
 
     expect(placeOnce({ m1: {}, m2: { disk: 'ssd' } }, units)).toEqual({ 'watch.service': 'm2' });
@@ -163,24 +166,24 @@ describe('units with MachineOf=', () => {
 
 describe('units with Replaces=', () => {
   it('does not displace a global unit, which has no other machine', () => {
-    const cluster = clusterOf(
+    const cluster = buildCluster(
       { m1: {} },
       {
-        'g.service': { asks: ['Global=true'] },
-        'new.service': { asks: ['Replaces=g.service'], on: 'm1' },
+        'g.service': { xFleet: ['Global=true'] },
+        'new.service': { xFleet: ['Replaces=g.service'], on: 'm1' },
       },
     );
 
-    const names = unitsOn(cluster, 'm1', []).map(({ name }) => name);
+    const names = desiredUnitsOn(cluster, 'm1', []).map(({ name }) => name);
 
     expect(names).toEqual(['new.service', 'g.service']);
   });
 
   it('moves the replaced unit and its followers to a machine that fits', () => {
     const units = {
-      'new.service': { asks: ['Replaces=old.service'], on: 'm1' },
-      'old.service': { asks: ['MachineMetadata=disk=ssd'], on: 'm1' },
-      'watch.service': { asks: ['MachineOf=old.service'], on: 'm1' },
+      'new.service': { xFleet: ['Replaces=old.service'], on: 'm1' },
+      'old.service': { xFleet: ['MachineMetadata=disk=ssd'], on: 'm1' },
+      'watch.service': { xFleet: ['MachineOf=old.service'], on: 'm1' },
     };
     const machines = { m1: { disk: 'ssd' }, m2: {}, m3: { disk: 'ssd' } };
 
@@ -193,12 +196,12 @@ describe('units with Replaces=', () => {
 
   it('displaces nothing across machines or in a replacement cycle', () => {
     const cycle = {
-      'a.service': { asks: ['Replaces=b.service'], on: 'm1' },
-      'b.service': { asks: ['Replaces=c.service'], on: 'm1' },
-      'c.service': { asks: ['Replaces=a.service'], on: 'm1' },
+      'a.service': { xFleet: ['Replaces=b.service'], on: 'm1' },
+      'b.service': { xFleet: ['Replaces=c.service'], on: 'm1' },
+      'c.service': { xFleet: ['Replaces=a.service'], on: 'm1' },
     };
     const separated = {
-      'a.service': { asks: ['Replaces=b.*'], on: 'm1' },
+      'a.service': { xFleet: ['Replaces=b.*'], on: 'm1' },
       'b.service': { on: 'm2' },
     };
 
@@ -208,7 +211,7 @@ describe('units with Replaces=', () => {
 });
 
 describe('units on a lost machine', () => {
-  const cluster = clusterOf(threeMachines, {
+  const cluster = buildCluster(threeMachines, {
     'a.service': { on: 'gone' },
     'b.service': { on: 'm1' },
   });
@@ -219,7 +222,7 @@ describe('units on a lost machine', () => {
     const decision = decide(cluster, defaultOptions);
 
     expect(formatTasks(decision)).toEqual(['remove a.service gone', 'place a.service m2']);
-    expect(decision.keeping).toBeUndefined();
+    expect(decision.holdReason).toBeUndefined();
   });
 
   it('holds them for one TTL after a store outage', () => {
@@ -231,7 +234,7 @@ describe('units on a lost machine', () => {
       memory,
     });
 
-    expect([formatTasks(duringHold), duringHold.keeping]).toEqual([
+    expect([formatTasks(duringHold), duringHold.holdReason]).toEqual([
       [],
       'etcd was unavailable, so machines are given time to reconnect',
     ]);
@@ -243,12 +246,12 @@ describe('units on a lost machine', () => {
     const memory = { ...defaultOptions.memory, storeSinceMs: defaultOptions.nowMs };
 
     expect(
-      formatTasks(decide(clusterOf(threeMachines, units), { ...defaultOptions, memory })),
+      formatTasks(decide(buildCluster(threeMachines, units), { ...defaultOptions, memory })),
     ).toEqual(['remove a.service gone']);
   });
 
   describe('when fewer than half of the machines are up', () => {
-    const fullCluster = clusterOf(
+    const fullCluster = buildCluster(
       { ...threeMachines, m4: {}, m5: {} },
       { 'a.service': { on: 'm5' } },
     );
@@ -261,13 +264,13 @@ describe('units on a lost machine', () => {
       times: readonly (readonly [number, readonly string[]])[],
       overrides: Partial<DecisionOptions> = {},
     ): Decision => {
-      let memory: Memory = defaultOptions.memory;
+      let memory: EngineMemory = defaultOptions.memory;
       let current = fullCluster;
       let nowMs = defaultOptions.nowMs;
       for (const [afterMs, ids] of [[0, [...fullCluster.machines.keys()]] as const, ...times]) {
         nowMs = defaultOptions.nowMs + afterMs;
         current = withOnlyMachines(ids);
-        memory = remember(current, { ...defaultOptions, nowMs, memory });
+        memory = updateMemory(current, { ...defaultOptions, nowMs, memory });
       }
       return decide(current, { ...defaultOptions, nowMs, memory, ...overrides });
     };
@@ -291,7 +294,7 @@ describe('units on a lost machine', () => {
     ] as const)('holds the units if the machines disappeared %s', (_, times) => {
       const decision = observeAndDecide(times);
 
-      expect([formatTasks(decision), decision.keeping]).toEqual([
+      expect([formatTasks(decision), decision.holdReason]).toEqual([
         [],
         'only 2 of 5 machines are up',
       ]);
@@ -340,15 +343,15 @@ describe('scheduling cost', () => {
       ),
     });
     const units = Object.fromEntries(
-      Array.from({ length: 500 }, (_, i): [string, UnitPlan][] => [
-        [`web@${i}.service`, { asks: ['Conflicts=%p@*.service', `Conflicts=api-${i}.service`] }],
-        [`log@${i}.service`, { asks: ['MachineOf=web@%i.service'] }],
+      Array.from({ length: 500 }, (_, i): [string, UnitSpec][] => [
+        [`web@${i}.service`, { xFleet: ['Conflicts=%p@*.service', `Conflicts=api-${i}.service`] }],
+        [`log@${i}.service`, { xFleet: ['MachineOf=web@%i.service'] }],
       ]).flat(),
     );
     const fiveMachines = { m1: {}, m2: {}, m3: {}, m4: {}, m5: {} };
 
     const { tasks, unplaced } = decide(
-      countComparisons(clusterOf(fiveMachines, units)),
+      countComparisons(buildCluster(fiveMachines, units)),
       defaultOptions,
     );
 

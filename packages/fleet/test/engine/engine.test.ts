@@ -9,7 +9,7 @@ import { LeaseKeys } from '../../src/registry/lease-keys.js';
 import { Placements } from '../../src/registry/placements.js';
 import { Registry } from '../../src/registry/registry.js';
 import { TestCluster } from '../support/cluster.js';
-import { Line } from '../support/line.js';
+import { StoreConnection } from '../support/line.js';
 import { useStore } from '../support/store.js';
 
 const client = useStore();
@@ -24,7 +24,7 @@ afterEach(async () => {
   await Promise.all(closers.splice(0).map((close) => close()));
 });
 
-type StartedEngine = { readonly line: Line; close(): Promise<void> };
+type StartedEngine = { readonly connection: StoreConnection; close(): Promise<void> };
 
 function startEngine(
   machineId: string,
@@ -42,7 +42,7 @@ function startEngine(
     readonly agentTtlMs?: number;
   } = {},
 ): StartedEngine {
-  const connection = new Line(client());
+  const connection = new StoreConnection(client());
   const { etcd } = connection;
   const { prefix } = cluster;
   const view = new ClusterView({
@@ -68,7 +68,7 @@ function startEngine(
   let closing: Promise<void> | undefined;
   const close = (): Promise<void> => (closing ??= engine.close().then(() => view.close()));
   closers.push(close);
-  return { line: connection, close };
+  return { connection, close };
 }
 
 async function readPlacements(): Promise<Readonly<Record<string, string | undefined>>> {
@@ -112,7 +112,7 @@ describe('the leading engine', () => {
 
   it('is replaced by another engine when its lease expires', async () => {
     const keys = new LeaseKeys({ etcd: client(), prefix: cluster.prefix });
-    await keys.take({ machineId: 'lost', version: 1, ttlMs: 1_000 }, undefined);
+    await keys.acquire({ machineId: 'lost', version: 1, ttlMs: 1_000 }, undefined);
 
     startEngine('m1');
 
@@ -138,7 +138,7 @@ describe('the leading engine', () => {
     await cluster.place('a.service', 'm2');
     const clock = new ManualClock();
     const log = new RecordingLog();
-    const { line: connection } = startEngine('m1', {
+    const { connection } = startEngine('m1', {
       clock,
       logger: log,
       intervalMs: 2_000,
@@ -147,7 +147,7 @@ describe('the leading engine', () => {
     const advance = async (ms: number): Promise<void> => {
       for (let elapsedMs = 0; elapsedMs < ms; elapsedMs += 1_000) {
         await clock.advance(1_000);
-        await connection.quiet();
+        await connection.waitUntilIdle();
       }
     };
     await advance(40_000);

@@ -1,29 +1,33 @@
 import { describe, expect, it } from 'vitest';
 import { explainUnit } from '../../src/engine/explain.js';
 import type { Explanation } from '../../src/engine/explain.js';
-import { clusterOf } from '../support/placing.js';
-import type { UnitPlan } from '../support/placing.js';
+import { buildCluster } from '../support/placing.js';
+import type { UnitSpec } from '../support/placing.js';
 
 const longId = '1b7d49281b7d49281b7d49281b7d4928';
 const machines = { [longId]: { region: 'eu' }, m2: {} };
 const lease = { machineId: 'm2', version: 1, ttlMs: 10_000, index: 1 };
 
 function explain(
-  units: Readonly<Record<string, UnitPlan>>,
+  units: Readonly<Record<string, UnitSpec>>,
   overrides: { readonly lease?: typeof lease | undefined } = { lease },
 ): Explanation | undefined {
-  return explainUnit({ ...clusterOf(machines, units), lease: overrides.lease }, 'a.service');
+  return explainUnit({ ...buildCluster(machines, units), lease: overrides.lease }, 'a.service');
 }
 
 describe('explainUnit', () => {
-  it.each<[string, Readonly<Record<string, UnitPlan>>, string]>([
+  it.each<[string, Readonly<Record<string, UnitSpec>>, string]>([
     [
       'is inactive',
       { 'a.service': { state: 'inactive' } },
       'it has been submitted, but not loaded or started',
     ],
     ['is on a machine', { 'a.service': { on: longId } }, 'it is on 1b7d4928...'],
-    ['has no machine yet', { 'a.service': { asks: ['MachineID=m2'] } }, 'it will be placed on m2'],
+    [
+      'has no machine yet',
+      { 'a.service': { xFleet: ['MachineID=m2'] } },
+      'it will be placed on m2',
+    ],
     [
       'lost its machine',
       { 'a.service': { on: 'gone' } },
@@ -32,13 +36,13 @@ describe('explainUnit', () => {
     ],
     [
       'is global',
-      { 'a.service': { asks: ['Global=true', 'MachineMetadata=region=eu'] } },
+      { 'a.service': { xFleet: ['Global=true', 'MachineMetadata=region=eu'] } },
       'it is global, and runs on 1 of 2 machines',
     ],
     [
       'fits nowhere',
       {
-        'a.service': { asks: ['MachineMetadata=region=eu', 'Conflicts=b.*'] },
+        'a.service': { xFleet: ['MachineMetadata=region=eu', 'Conflicts=b.*'] },
         'b.service': { on: longId },
       },
       'no machine can run it. 1b7d4928...: it conflicts with b.service; m2: MachineMetadata= ' +
@@ -46,27 +50,27 @@ describe('explainUnit', () => {
     ],
     [
       'conflicts with one that runs everywhere',
-      { 'a.service': { asks: ['Conflicts=g.*'] }, 'g.service': { asks: ['Global=true'] } },
+      { 'a.service': { xFleet: ['Conflicts=g.*'] }, 'g.service': { xFleet: ['Global=true'] } },
       'no machine can run it. 1b7d4928..., m2: it conflicts with g.service',
     ],
   ])('summarizes a unit that %s', (_, units, summary) => {
     expect(explain(units)?.summary).toBe(summary);
   });
 
-  it.each<[Readonly<Record<string, UnitPlan>>, string]>([
+  it.each<[Readonly<Record<string, UnitSpec>>, string]>([
     [{}, 'does not exist'],
     [{ 'b.service': { state: 'inactive' } }, 'is inactive'],
-    [{ 'b.service': { asks: ['MachineID=m3'] } }, 'has no machine either'],
-    [{ 'b.service': { asks: ['Global=true', 'MachineID=m3'] } }, 'does not run there'],
+    [{ 'b.service': { xFleet: ['MachineID=m3'] } }, 'has no machine either'],
+    [{ 'b.service': { xFleet: ['Global=true', 'MachineID=m3'] } }, 'does not run there'],
   ])('explains what is wrong with a MachineOf= peer: %j', (units, state) => {
-    const explanation = explain({ 'a.service': { asks: ['MachineOf=b.service'] }, ...units });
+    const explanation = explain({ 'a.service': { xFleet: ['MachineOf=b.service'] }, ...units });
 
     expect(explanation?.machines.get('m2')).toBe(`MachineOf= requires b.service, which ${state}`);
   });
 
   it('gives the obstacle for each machine', () => {
     const explanation = explain({
-      'a.service': { asks: ['MachineOf=b.service', 'MachineMetadata=region=us'] },
+      'a.service': { xFleet: ['MachineOf=b.service', 'MachineMetadata=region=us'] },
       'b.service': { on: 'm2' },
     });
 

@@ -2,7 +2,7 @@ import { ManualClock } from '@corral/kit/testing';
 import { beforeEach, expect, it } from 'vitest';
 import { Leadership } from '../../src/engine/leadership.js';
 import { LeaseKeys } from '../../src/registry/lease-keys.js';
-import { useStore, valuesBelow } from '../support/store.js';
+import { useStore, readValuesUnder } from '../support/store.js';
 
 const client = useStore();
 const clock = new ManualClock();
@@ -27,7 +27,7 @@ it("grants leadership to one engine for the lease's TTL, in fleet's format", asy
   await rival.claim();
 
   expect([engine.isLeading, rival.isLeading]).toEqual([true, false]);
-  expect(Object.fromEntries(await valuesBelow(client(), prefix))).toEqual({
+  expect(Object.fromEntries(await readValuesUnder(client(), prefix))).toEqual({
     'engine/version': '1',
     'lease/engine-leader': '{"MachineID":"m1","Version":1}',
   });
@@ -75,7 +75,7 @@ it('does not lead if the cluster requires a newer engine version', async () => {
   await engine.claim();
 
   expect(engine.isLeading).toBe(false);
-  expect((await valuesBelow(client(), prefix)).get('engine/version')).toBe('2');
+  expect((await readValuesUnder(client(), prefix)).get('engine/version')).toBe('2');
 });
 
 it('raises the version that older engines agreed on', async () => {
@@ -83,7 +83,7 @@ it('raises the version that older engines agreed on', async () => {
 
   await createLeadership('m1').claim();
 
-  expect((await valuesBelow(client(), prefix)).get('engine/version')).toBe('1');
+  expect((await readValuesUnder(client(), prefix)).get('engine/version')).toBe('1');
 });
 
 it('lets another engine lead immediately after resigning', async () => {

@@ -3,9 +3,9 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { decide } from '../../src/engine/decide.js';
-import { unitsOn } from '../../src/engine/units-on-machine.js';
+import { desiredUnitsOn } from '../../src/engine/units-on-machine.js';
 import type { Assignments, Job } from '../../src/model/snapshot.js';
-import { carriedOut, clusterOf } from '../support/placing.js';
+import { applyTasks, buildCluster } from '../support/placing.js';
 
 const requirementLines = [
   'Conflicts=a@*.service',
@@ -35,23 +35,23 @@ const clusterArbitrary = fc
     units: fc.dictionary(
       fc.constantFrom(...names),
       fc.record({
-        asks: fc.subarray(requirementLines, { maxLength: 3 }),
+        xFleet: fc.subarray(requirementLines, { maxLength: 3 }),
         on: fc.constantFrom(undefined, ...ids, 'gone'),
         state: fc.constantFrom('launched', 'launched', 'loaded', 'inactive'),
       }),
     ),
   })
-  .map(({ machines, units }) => clusterOf(machines, units));
+  .map(({ machines, units }) => buildCluster(machines, units));
 
 const options = {
   nowMs: 100_000,
-  memory: { storeSinceMs: 0, seenMs: new Map() },
+  memory: { storeSinceMs: 0, lastSeenMs: new Map() },
   agentTtlMs: 30_000,
   movesInMinority: false,
 };
 
 const runRound = (assignments: Assignments): Assignments =>
-  carriedOut(assignments, decide(assignments, { ...options, movesInMinority: true }).tasks);
+  applyTasks(assignments, decide(assignments, { ...options, movesInMinority: true }).tasks);
 
 const conflicts = (job: Job, other: Job): boolean =>
   job.name !== other.name &&
@@ -77,7 +77,7 @@ function requiredPeers(job: Job, { jobs }: Assignments): readonly Job[] {
 function fits(job: Job, id: string, assignments: Assignments): boolean {
   const { machineId, metadata, peers } = job.requirements;
   const machine = assignments.machines.get(id);
-  const unitsOnMachine = unitsOn(assignments, id, []);
+  const unitsOnMachine = desiredUnitsOn(assignments, id, []);
   return (
     (machineId === undefined || machineId === id) &&
     [...metadata].every(([key, values]) => values.has(machine?.metadata.get(key) ?? '')) &&
@@ -102,22 +102,22 @@ it('never places conflicting units together, or any unit on an absent machine', 
 });
 
 /** A unit that would displace the unit that its own peer needs. */
-const needsWhatItReplaces = clusterOf(
+const needsWhatItReplaces = buildCluster(
   { m1: {} },
   {
-    'a@1.service': { asks: ['MachineOf=b.service'] },
-    'b.service': { asks: ['Global=true'] },
-    'e.service': { asks: ['MachineOf=a@1.service', 'Replaces=b.service'] },
+    'a@1.service': { xFleet: ['MachineOf=b.service'] },
+    'b.service': { xFleet: ['Global=true'] },
+    'e.service': { xFleet: ['MachineOf=a@1.service', 'Replaces=b.service'] },
   },
 );
 
 /** A unit whose peer needs a global unit that conflicts with the first unit. */
-const needsWhatItExcludes = clusterOf(
+const needsWhatItExcludes = buildCluster(
   { m1: {} },
   {
-    'a@1.service': { asks: ['Global=true'] },
-    'a@3.service': { asks: ['Conflicts=a@*.service', 'MachineOf=b.service'] },
-    'b.service': { asks: ['MachineOf=a@1.service'] },
+    'a@1.service': { xFleet: ['Global=true'] },
+    'a@3.service': { xFleet: ['Conflicts=a@*.service', 'MachineOf=b.service'] },
+    'b.service': { xFleet: ['MachineOf=a@1.service'] },
   },
 );
 
@@ -152,13 +152,13 @@ it('places every unit that fits within two rounds, and eventually stops moving u
  * Two global units, one of which yields to the other once a third unit is gone. A new unit
  * conflicts with the one that yields.
  */
-const yieldsToAnotherGlobal = clusterOf(
+const yieldsToAnotherGlobal = buildCluster(
   { m2: {} },
   {
-    'a@1.service': { asks: ['Conflicts=%p@*.service', 'MachineOf=none.service'], on: 'm2' },
-    'a@2.service': { asks: ['Conflicts=b.service', 'Global=true'] },
-    'a@3.service': { asks: ['Conflicts=b.service'] },
-    'b.service': { asks: ['Global=true'] },
+    'a@1.service': { xFleet: ['Conflicts=%p@*.service', 'MachineOf=none.service'], on: 'm2' },
+    'a@2.service': { xFleet: ['Conflicts=b.service', 'Global=true'] },
+    'a@3.service': { xFleet: ['Conflicts=b.service'] },
+    'b.service': { xFleet: ['Global=true'] },
   },
 );
 
@@ -172,8 +172,8 @@ it('never displaces a global unit with a newly placed one', () => {
       });
       const withoutNew = { ...after, jobs: new Map(jobs) };
       for (const id of after.machines.keys()) {
-        const unitsOnMachine = unitsOn(after, id, []).map(({ name }) => name);
-        const unitsWithoutNew = unitsOn(withoutNew, id, []).map(({ name }) => name);
+        const unitsOnMachine = desiredUnitsOn(after, id, []).map(({ name }) => name);
+        const unitsWithoutNew = desiredUnitsOn(withoutNew, id, []).map(({ name }) => name);
         expect(unitsWithoutNew.filter((name) => !unitsOnMachine.includes(name))).toEqual([]);
       }
     }),

@@ -8,18 +8,18 @@ import type { AddressInfo, Server } from 'node:net';
 import { PassThrough } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { ClientError } from '@corral/etcd-client';
-import { makeAuthority, opensslFound, refusingUrl } from '@corral/kit/testing';
+import { createTestAuthority, hasOpenssl, refusingUrl } from '@corral/kit/testing';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { ApiRequests } from '../../src/api/requests.js';
-import { World } from '../support/fleetctl-world.js';
+import { FleetctlFixture } from '../support/fleetctl-world.js';
 import { fleetctl } from '../support/fleetctl.js';
 import { useStore } from '../support/store.js';
 
 const client = useStore();
-let fixture: World;
+let fixture: FleetctlFixture;
 
 beforeEach(async () => {
-  fixture = await World.start(client());
+  fixture = await FleetctlFixture.start(client());
 });
 afterEach(() => fixture.close());
 
@@ -69,9 +69,9 @@ describe('endpoints', () => {
   });
 
   it('fails with E_FLEET_API when the endpoint is unreachable', async () => {
-    const address = { socketPath: `${fixture.folder}/none.sock` };
+    const address = { socketPath: `${fixture.dir}/none.sock` };
     const trace = (): void => undefined;
-    const requests = new ApiRequests({ address, takesStale: false, trace });
+    const requests = new ApiRequests({ address, acceptsStale: false, trace });
 
     await expect(requests.exchange('GET', '/')).rejects.toMatchObject({ code: 'E_FLEET_API' });
   });
@@ -83,8 +83,8 @@ describe('endpoints', () => {
   });
 });
 
-it.runIf(opensslFound)('requires the CA of fleetd for HTTPS', async () => {
-  const ca = makeAuthority(fixture.folder);
+it.runIf(hasOpenssl)('requires the CA of fleetd for HTTPS', async () => {
+  const ca = createTestAuthority(fixture.dir);
   const { cert, key } = ca.issue('fleetd', {});
   const files = { cert: readFileSync(cert), key: readFileSync(key) };
   const server = createTlsServer(files, (_request, response) => {

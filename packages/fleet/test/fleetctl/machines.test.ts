@@ -2,8 +2,8 @@
 import { Readable } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { UnitReports } from '../../src/api/extensions.js';
-import type { Reach } from '../../src/fleetctl/context.js';
-import { World } from '../support/fleetctl-world.js';
+import type { MachineRunner } from '../../src/fleetctl/context.js';
+import { FleetctlFixture } from '../support/fleetctl-world.js';
 import { useStore } from '../support/store.js';
 
 const client = useStore();
@@ -12,16 +12,16 @@ const reports: UnitReports = {
   log: ({ unit }, { lines }) => Promise.resolve(Readable.from([`${unit} ${lines}\n`])),
 };
 const ssh = 'ssh -o ConnectTimeout=10 -l core';
-let fixture: World;
+let fixture: FleetctlFixture;
 
 /** Shares one cluster with two units among the tests of a `describe` block. */
-function useUnits(options: Parameters<typeof World.start>[1] = {}): void {
+function useUnits(options: Parameters<typeof FleetctlFixture.start>[1] = {}): void {
   beforeAll(async () => {
-    fixture = await World.start(client(), options);
-    fixture.write('a.service', '/bin/a');
-    fixture.write('g.service', '/bin/g', '[X-Fleet]\nGlobal=true\n');
+    fixture = await FleetctlFixture.start(client(), options);
+    fixture.writeUnit('a.service', '/bin/a');
+    fixture.writeUnit('g.service', '/bin/g', '[X-Fleet]\nGlobal=true\n');
     await fixture.run('start ./a.service ./g.service');
-    await fixture.agent.rest();
+    await fixture.agent.waitUntilIdle();
   });
   afterAll(() => fixture.close());
 }
@@ -112,7 +112,7 @@ describe('a caller that provides its own way to run commands on machines', () =>
     ['ssh m1', 'm1, shell: '],
   ])('runs %s without ssh', async (line, expected) => {
     const calls: string[] = [];
-    const reach: Reach = {
+    const reach: MachineRunner = {
       run: (machine, argv) => Promise.resolve(6 + calls.push(`${machine}: ${argv.join(' ')}`)),
       shell: (machine, text) => Promise.resolve(6 + calls.push(`${machine}, shell: ${text}`)),
     };
@@ -123,7 +123,7 @@ describe('a caller that provides its own way to run commands on machines', () =>
   });
 
   it("rejects fd-forward, which would open a socket on the caller's machine", async () => {
-    const reach: Reach = { run: () => Promise.resolve(0), shell: () => Promise.resolve(0) };
+    const reach: MachineRunner = { run: () => Promise.resolve(0), shell: () => Promise.resolve(0) };
 
     const result = await fixture.run(`fd-forward ${fixture.api.socket}`, { reach });
 

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { World } from '../support/fleetctl-world.js';
+import { FleetctlFixture } from '../support/fleetctl-world.js';
 import { fleetctl } from '../support/fleetctl.js';
 import { useStore } from '../support/store.js';
 
@@ -32,7 +32,7 @@ function resolveUnitPath(arg: string): string {
 }
 
 describe.each(['API', 'etcd'])('with --driver=%s', (driver) => {
-  let fixture: World;
+  let fixture: FleetctlFixture;
   let connectionFlags: readonly string[];
 
   beforeAll(async () => {
@@ -40,7 +40,10 @@ describe.each(['API', 'etcd'])('with --driver=%s', (driver) => {
       ['region', 'eu'],
       ['disk', 'ssd'],
     ]);
-    fixture = await World.start(client(), { id: '1b7d4928aaaabbbbccccddddeeeeffff', metadata });
+    fixture = await FleetctlFixture.start(client(), {
+      id: '1b7d4928aaaabbbbccccddddeeeeffff',
+      metadata,
+    });
     const { cluster, api } = fixture;
     await cluster.addMachine('9999', { publicIp: '', metadata: new Map() });
     const etcd = [client().endpoints[0] ?? '', '--etcd-key-prefix', cluster.prefix];
@@ -50,7 +53,7 @@ describe.each(['API', 'etcd'])('with --driver=%s', (driver) => {
   afterAll(() => fixture.close());
 
   it.each(recorded)('$command', async ({ command, stdout, stderr, code }) => {
-    await fixture.agent.rest();
+    await fixture.agent.waitUntilIdle();
     const result = await fleetctl([...connectionFlags, ...command.split(' ').map(resolveUnitPath)]);
 
     expect(result).toEqual({ stdout, stderr, code, programs: [] });

@@ -1,17 +1,17 @@
 // Tests start, stop and restart in cases where fleetctl 1.0 gives up, does nothing, or waits
 // without saying why.
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { World } from '../support/fleetctl-world.js';
+import { FleetctlFixture } from '../support/fleetctl-world.js';
 import { fastClock } from '../support/fleetctl.js';
 import { useStore } from '../support/store.js';
 
 const client = useStore();
 const globalUnit = '[X-Fleet]\nGlobal=true\n';
-let fixture: World;
+let fixture: FleetctlFixture;
 
 beforeEach(async () => {
-  fixture = await World.start(client());
-  fixture.write('a.service', '/bin/a');
+  fixture = await FleetctlFixture.start(client());
+  fixture.writeUnit('a.service', '/bin/a');
 });
 afterEach(() => fixture.close());
 
@@ -37,7 +37,7 @@ describe('start', () => {
 
   it('reports why a unit has no machine, as explain does', async () => {
     fixture.agent.unplaced.add('a.service');
-    fixture.write('a.service', '/bin/a', '[X-Fleet]\nMachineMetadata=region=us\n');
+    fixture.writeUnit('a.service', '/bin/a', '[X-Fleet]\nMachineMetadata=region=us\n');
 
     const line = 'start --block-attempts 1 ./a.service';
     const result = await fixture.run(line, { clock: fastClock });
@@ -73,12 +73,12 @@ describe('start', () => {
     await fixture.run('start ./a.service');
 
     expect((await fixture.run('start a')).code).toBe(0);
-    expect(agent.deeds).toEqual(['start a.service', 'stop a.service', 'start a.service']);
+    expect(agent.actions).toEqual(['start a.service', 'stop a.service', 'start a.service']);
   });
 
   it('counts an exited unit as a success only if it is a oneshot unit', async () => {
     const exited = { activeState: 'inactive', subState: 'dead' };
-    fixture.write('once.service', '/bin/a', 'Type=oneshot\n');
+    fixture.writeUnit('once.service', '/bin/a', 'Type=oneshot\n');
     fixture.agent.outcomes.set('once.service', exited).set('a.service', exited);
 
     const clock = fastClock;
@@ -109,9 +109,9 @@ describe('start', () => {
 
 describe('restart', () => {
   it('stops and starts the units one at a time', async () => {
-    fixture.write('b.service', '/bin/b');
+    fixture.writeUnit('b.service', '/bin/b');
     await fixture.run('start ./a.service ./b.service');
-    fixture.agent.deeds.length = 0;
+    fixture.agent.actions.length = 0;
 
     const result = await fixture.run('restart a b');
 
@@ -122,7 +122,7 @@ describe('restart', () => {
       'stop b.service',
       'start b.service',
     ];
-    expect(fixture.agent.deeds).toEqual(expectedActions);
+    expect(fixture.agent.actions).toEqual(expectedActions);
   });
 
   it('leaves the unit launched when interrupted', async () => {
@@ -139,7 +139,7 @@ describe('restart', () => {
   });
 
   it('requests a restart on all machines of a global unit', async () => {
-    fixture.write('g.service', '/bin/g', globalUnit);
+    fixture.writeUnit('g.service', '/bin/g', globalUnit);
     await fixture.run('start ./g.service');
 
     const result = await fixture.run('restart g');
@@ -165,13 +165,13 @@ describe('restart', () => {
 
     expect(result.stderr).toBe('unable to find Unit(typo.service) in Registry or on filesystem\n');
     expect(result.code).toBe(1);
-    expect(fixture.agent.deeds).toEqual(['start a.service']);
+    expect(fixture.agent.actions).toEqual(['start a.service']);
   });
 });
 
 describe('stop', () => {
   it('fails for an inactive unit, but stops the others', async () => {
-    fixture.write('b.service', '/bin/b');
+    fixture.writeUnit('b.service', '/bin/b');
     await fixture.run('submit ./a.service');
     await fixture.run('start ./b.service');
 
@@ -179,7 +179,7 @@ describe('stop', () => {
 
     expect(result.stderr).toBe('Unable to stop unit a.service in state inactive\n');
     expect(result.code).toBe(1);
-    expect(await fixture.targetOf('b.service')).toBe('loaded');
+    expect(await fixture.targetStateOf('b.service')).toBe('loaded');
   });
 });
 

@@ -2,15 +2,15 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { World } from '../support/fleetctl-world.js';
+import { FleetctlFixture } from '../support/fleetctl-world.js';
 import { useStore } from '../support/store.js';
 
 const client = useStore();
-let fixture: World;
+let fixture: FleetctlFixture;
 
 beforeEach(async () => {
-  fixture = await World.start(client());
-  fixture.write('a.service', '/bin/a');
+  fixture = await FleetctlFixture.start(client());
+  fixture.writeUnit('a.service', '/bin/a');
 });
 afterEach(() => fixture.close());
 
@@ -22,20 +22,20 @@ describe('a local file that differs from the cluster', () => {
     ['restart', 'inactive'],
   ])('makes %s warn and continue without --replace', async (command, state) => {
     await fixture.run('submit ./a.service');
-    fixture.write('a.service', '/bin/b');
+    fixture.writeUnit('a.service', '/bin/b');
 
     const result = await fixture.run(`${command} ./a.service`);
 
-    const detail = `differs from local unit file ${join(fixture.folder, 'a.service')}`;
+    const detail = `differs from local unit file ${join(fixture.dir, 'a.service')}`;
     expect(result.stderr).toContain(`WARNING: Unit a.service in registry ${detail}. Add --replace`);
     expect(result.code).toBe(0);
     expect(await fixture.textOf('a.service')).toContain('/bin/a');
-    expect(await fixture.targetOf('a.service')).toBe(state);
+    expect(await fixture.targetStateOf('a.service')).toBe(state);
   });
 
   it('replaces a running unit with start --replace', async () => {
     await fixture.run('start ./a.service');
-    fixture.write('a.service', '/bin/b');
+    fixture.writeUnit('a.service', '/bin/b');
 
     const result = await fixture.run('start --replace ./a.service');
 
@@ -45,25 +45,25 @@ describe('a local file that differs from the cluster', () => {
 
   it('replaces and stops a running unit with load --replace', async () => {
     await fixture.run('start ./a.service');
-    fixture.write('a.service', '/bin/b');
+    fixture.writeUnit('a.service', '/bin/b');
 
     const result = await fixture.run('load --replace ./a.service');
 
     expect([result.code, result.stderr]).toEqual([0, '']);
     expect(await fixture.textOf('a.service')).toContain('/bin/b');
-    expect(await fixture.targetOf('a.service')).toBe('loaded');
+    expect(await fixture.targetStateOf('a.service')).toBe('loaded');
   });
 
   it('does not replace or stop a running unit with submit --replace', async () => {
     await fixture.run('start ./a.service');
-    fixture.write('a.service', '/bin/b');
+    fixture.writeUnit('a.service', '/bin/b');
 
     const result = await fixture.run('submit --replace ./a.service');
 
     expect(result.code).toBe(0);
     expect(result.stderr).toContain("can not replace Unit(a.service) in state 'launched'");
-    await fixture.agent.rest();
-    expect(fixture.agent.deeds).toEqual(['start a.service']);
+    await fixture.agent.waitUntilIdle();
+    expect(fixture.agent.actions).toEqual(['start a.service']);
   });
 
   it('reports that there is nothing to replace when the file is unchanged', async () => {
@@ -78,7 +78,7 @@ describe('a local file that differs from the cluster', () => {
 describe('a unit that is already in the cluster', () => {
   it('starts even if its local file is invalid, and is not replaced by that file', async () => {
     await fixture.run('submit ./a.service');
-    writeFileSync(join(fixture.folder, 'a.service'), '[Service\n');
+    writeFileSync(join(fixture.dir, 'a.service'), '[Service\n');
 
     const result = await fixture.run('start ./a.service');
 
@@ -100,7 +100,7 @@ describe('a unit that is already in the cluster', () => {
 
 describe('a template instance', () => {
   it('uses the template file next to it, or the template in the cluster', async () => {
-    fixture.write('w@.service', '/bin/w %i');
+    fixture.writeUnit('w@.service', '/bin/w %i');
     await fixture.run('submit ./w@1.service ./w@.service');
     await fixture.run('submit w@2');
 
@@ -112,9 +112,9 @@ describe('a template instance', () => {
   });
 
   it("uses the cluster's template when the local template differs", async () => {
-    fixture.write('w@.service', '/bin/w');
+    fixture.writeUnit('w@.service', '/bin/w');
     await fixture.run('submit ./w@.service');
-    fixture.write('w@.service', '/bin/v');
+    fixture.writeUnit('w@.service', '/bin/v');
 
     const result = await fixture.run('submit ./w@1.service');
 
@@ -124,9 +124,9 @@ describe('a template instance', () => {
   });
 
   it('prefers its own file to any template', async () => {
-    fixture.write('w@.service', '/bin/w');
+    fixture.writeUnit('w@.service', '/bin/w');
     await fixture.run('submit ./w@.service');
-    fixture.write('w@1.service', '/bin/own');
+    fixture.writeUnit('w@1.service', '/bin/own');
 
     const result = await fixture.run('submit ./w@1.service');
 
@@ -136,7 +136,7 @@ describe('a template instance', () => {
 });
 
 it('submits no unit when one of the files is invalid', async () => {
-  fixture.write('b.service', '/bin/b', '[X-Fleet]\nMachineMetadata=x\n');
+  fixture.writeUnit('b.service', '/bin/b', '[X-Fleet]\nMachineMetadata=x\n');
 
   const result = await fixture.run('submit ./a.service ./b.service ./c.foo.service c!');
 
@@ -151,7 +151,7 @@ it('submits no unit when one of the files is invalid', async () => {
 });
 
 it('warns about unknown [X-Fleet] requirements', async () => {
-  fixture.write('b.service', '/bin/b', '[X-Fleet]\nFoo=x\n');
+  fixture.writeUnit('b.service', '/bin/b', '[X-Fleet]\nFoo=x\n');
 
   const { stderr } = await fixture.run('submit ./b.service');
 
@@ -159,7 +159,7 @@ it('warns about unknown [X-Fleet] requirements', async () => {
 });
 
 it('accepts other unit types by their file extension', async () => {
-  fixture.write('b.target', '/bin/b');
+  fixture.writeUnit('b.target', '/bin/b');
 
   expect((await fixture.run('submit ./b.target')).stdout).toBe('Unit b.target inactive\n');
 });

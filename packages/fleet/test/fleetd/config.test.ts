@@ -3,13 +3,13 @@ import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { readConfig } from '../../src/fleetd/config.js';
 import type { FleetdConfig } from '../../src/fleetd/config.js';
-import { newFolder } from '../support/folder.js';
+import { createTempDir } from '../support/folder.js';
 
 let dir: string;
 let file: string;
 
 beforeEach(() => {
-  dir = newFolder();
+  dir = createTempDir();
   file = join(dir, 'fleet.conf');
 });
 

@@ -3,14 +3,14 @@ import { join } from 'node:path';
 import { RecordingLog } from '@corral/kit/testing';
 import { beforeEach, expect, it } from 'vitest';
 import { FenceFile } from '../../src/fleetd/fence-file.js';
-import { newFolder } from '../support/folder.js';
+import { createTempDir } from '../support/folder.js';
 
 let dir: string;
 let uptimeMs: number;
 let log: RecordingLog;
 
 beforeEach(() => {
-  dir = newFolder();
+  dir = createTempDir();
   uptimeMs = 100_000;
   log = new RecordingLog();
 });

@@ -3,11 +3,11 @@ import type { NetworkInterfaceInfo } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { localAddress, readMachineId } from '../../src/fleetd/machine.js';
-import { newFolder } from '../support/folder.js';
+import { createTempDir } from '../support/folder.js';
 
 describe('readMachineId', () => {
   it('returns the contents of the file', () => {
-    const file = join(newFolder(), 'id');
+    const file = join(createTempDir(), 'id');
     writeFileSync(file, '0123456789abcdef0123456789abcdef\n');
 
     expect(readMachineId(file)).toBe('0123456789abcdef0123456789abcdef');
@@ -17,7 +17,7 @@ describe('readMachineId', () => {
     ['', 'is empty'],
     ['a/b', 'contains "a/b"'],
   ])('rejects %j', (text, message) => {
-    const file = join(newFolder(), 'id');
+    const file = join(createTempDir(), 'id');
     writeFileSync(file, text);
 
     expect(() => readMachineId(file)).toThrow(
@@ -26,7 +26,7 @@ describe('readMachineId', () => {
   });
 
   it('throws if the file is missing', () => {
-    expect(() => readMachineId(join(newFolder(), 'none'))).toThrow(
+    expect(() => readMachineId(join(createTempDir(), 'none'))).toThrow(
       'unable to determine local machine ID: ENOENT',
     );
   });

@@ -5,11 +5,11 @@ import { once } from 'node:events';
 import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { silentLogger } from '@corral/kit';
-import { ask } from '@corral/kit/testing';
+import { rawFetch } from '@corral/kit/testing';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { Registry } from '../../src/registry/registry.js';
 import type { Machine } from '../../src/model/snapshot.js';
-import { newFolder } from '../support/folder.js';
+import { createTempDir } from '../support/folder.js';
 import { useStore } from '../support/store.js';
 
 const client = useStore();
@@ -21,7 +21,7 @@ let child: ChildProcess;
 let stdout = '';
 
 beforeEach(() => {
-  dir = newFolder();
+  dir = createTempDir();
   for (const name of ['systemctl', 'sh', 'rm']) {
     const text = `#!/bin/sh\necho "${name} $*" >>${dir}/calls\n`;
     writeFileSync(join(dir, name), text, { mode: 0o755 });
@@ -53,7 +53,7 @@ it('serves the API and metrics on the configured socket', async () => {
   appendFileSync(join(dir, 'fleet.conf'), `listen=unix://${socket}\n`);
   startFleetd();
   const get = async (path: string): Promise<string> =>
-    (await ask('http://fleetd', { socketPath: socket, path })).body;
+    (await rawFetch('http://fleetd', { socketPath: socket, path })).body;
   await vi.waitFor(async () => {
     expect(await get('/fleet/v1/machines')).toContain('"primaryIP":"10.0.0.1"');
   }, waitOptions);

@@ -6,11 +6,11 @@ import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
-import { ask } from '@corral/kit/testing';
+import { rawFetch } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { inheritedPlaces, readPlace, serve } from '../../src/fleetd/sockets.js';
-import type { Place } from '../../src/fleetd/sockets.js';
-import { newFolder } from '../support/folder.js';
+import { inheritedSockets, parseListenAddress, serve } from '../../src/fleetd/sockets.js';
+import type { ListenAddress } from '../../src/fleetd/sockets.js';
+import { createTempDir } from '../support/folder.js';
 
 /** A server that inherits its socket, as if systemd had started it. */
 const inheritingServerScript = `
@@ -20,7 +20,7 @@ const inheritingServerScript = `
   console.log('ready');
 `;
 
-async function startServers(...addresses: readonly Place[]): Promise<readonly Server[]> {
+async function startServers(...addresses: readonly ListenAddress[]): Promise<readonly Server[]> {
   const servers = await serve((_, response) => response.end('fleet'), addresses);
   onTestFinished(() => servers.forEach((server) => void server.close()));
   return servers;
@@ -35,27 +35,27 @@ describe('listen addresses', () => {
     ['127.0.0.1:49153', undefined],
     ['http://127.0.0.1:70000', undefined],
   ])('parses %s', (text, expected) => {
-    expect(readPlace(text)).toEqual(expected);
+    expect(parseListenAddress(text)).toEqual(expected);
   });
 
   it('inherits sockets from systemd only if they are meant for this process', () => {
     const environment = { LISTEN_FDS: '2', LISTEN_PID: '7' };
 
-    expect(inheritedPlaces(environment, 7)).toEqual([{ fd: 3 }, { fd: 4 }]);
-    expect(inheritedPlaces(environment, 8)).toEqual([]);
-    expect(inheritedPlaces({}, 7)).toEqual([]);
+    expect(inheritedSockets(environment, 7)).toEqual([{ fd: 3 }, { fd: 4 }]);
+    expect(inheritedSockets(environment, 8)).toEqual([]);
+    expect(inheritedSockets({}, 7)).toEqual([]);
   });
 });
 
 describe('serve', () => {
   it('listens on a world-accessible Unix socket and on a TCP port', async () => {
-    const path = join(newFolder(), 'new', 'fleet.sock');
+    const path = join(createTempDir(), 'new', 'fleet.sock');
 
     const [, tcpServer] = await startServers({ path }, { host: '127.0.0.1', port: 0 });
 
     const { port } = tcpServer!.address() as AddressInfo;
-    expect((await ask('http://fleetd', { socketPath: path })).body).toBe('fleet');
-    expect((await ask(`http://127.0.0.1:${port}`)).body).toBe('fleet');
+    expect((await rawFetch('http://fleetd', { socketPath: path })).body).toBe('fleet');
+    expect((await rawFetch(`http://127.0.0.1:${port}`)).body).toBe('fleet');
     expect(statSync(path).mode & 0o777).toBe(0o777);
   });
 
@@ -80,11 +80,11 @@ describe('serve', () => {
     await once(child.stdout as Readable, 'data');
     parentServer.close();
 
-    expect((await ask(`http://127.0.0.1:${port}`)).body).toBe('fleet');
+    expect((await rawFetch(`http://127.0.0.1:${port}`)).body).toBe('fleet');
   });
 
   it('rejects a path on which another program is listening', async () => {
-    const path = join(newFolder(), 'fleet.sock');
+    const path = join(createTempDir(), 'fleet.sock');
     await startServers({ path });
 
     await expect(startServers({ path })).rejects.toMatchObject({

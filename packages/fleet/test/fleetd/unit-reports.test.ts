@@ -9,7 +9,7 @@ import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { createReportsApi } from '../../src/api/server.js';
 import { MachineReports } from '../../src/fleetd/unit-reports.js';
 import { TestCluster } from '../support/cluster.js';
-import { newFolder } from '../support/folder.js';
+import { createTempDir } from '../support/folder.js';
 import { useStore } from '../support/store.js';
 
 const client = useStore();
@@ -28,7 +28,7 @@ const createReports = (machineId: string, port = 0): MachineReports =>
   });
 
 beforeEach(async () => {
-  dir = newFolder();
+  dir = createTempDir();
   const scripts = {
     systemctl: 'echo "systemctl $*"; exit 3',
     // With --follow, runs until it is killed. Writes its pid before its first line.

@@ -2,11 +2,11 @@
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { ask } from '@corral/kit/testing';
+import { rawFetch } from '@corral/kit/testing';
 import { expect, it, onTestFinished } from 'vitest';
 import { serve } from '../../src/fleetd/sockets.js';
-import { guarded } from '../../src/fleetd/visitors.js';
-import { newFolder } from '../support/folder.js';
+import { withBrowserGuard } from '../../src/fleetd/visitors.js';
+import { createTempDir } from '../support/folder.js';
 
 const nameSources = {
   hostname: 'core-01',
@@ -18,7 +18,7 @@ const nameSources = {
 async function startGuardedServer(): Promise<{ readonly url: string; readonly handled: string[] }> {
   const handled: string[] = [];
   const server = createServer(
-    guarded(
+    withBrowserGuard(
       (request, response) => {
         handled.push(request.method ?? '');
         response.end('fleet');
@@ -43,7 +43,7 @@ it.each([
 ])('accepts a PUT from a program with Host %s', async (host) => {
   const { url, handled } = await startGuardedServer();
 
-  expect((await ask(url, { method: 'PUT', headers: { host } })).body).toBe('fleet');
+  expect((await rawFetch(url, { method: 'PUT', headers: { host } })).body).toBe('fleet');
   expect(handled).toEqual(['PUT']);
 });
 
@@ -63,7 +63,7 @@ it.each([
   const { url, handled } = await startGuardedServer();
 
   for (const method of ['GET', 'PUT', 'DELETE']) {
-    const { status, body } = await ask(url, { method, headers });
+    const { status, body } = await rawFetch(url, { method, headers });
     expect(status).toBe(403);
     const { error } = JSON.parse(body) as { error: { code: number; message: string } };
     expect(error).toEqual({ code: 403, message: expect.stringContaining(message) as string });
@@ -72,13 +72,13 @@ it.each([
 });
 
 it('guards TCP ports but not the Unix socket, where clients may send any Host', async () => {
-  const path = join(newFolder(), 'fleet.sock');
+  const path = join(createTempDir(), 'fleet.sock');
   const addresses = [{ path }, { host: '127.0.0.1', port: 0 }];
   const servers = await serve((_, response) => response.end('fleet'), addresses);
   onTestFinished(() => servers.forEach((server) => void server.close()));
   const { port } = servers[1]!.address() as AddressInfo;
   const headers = { host: 'evil.example.net' };
 
-  expect((await ask('http://domain-sock', { socketPath: path, headers })).body).toBe('fleet');
-  expect((await ask(`http://127.0.0.1:${port}`, { headers })).status).toBe(403);
+  expect((await rawFetch('http://domain-sock', { socketPath: path, headers })).body).toBe('fleet');
+  expect((await rawFetch(`http://127.0.0.1:${port}`, { headers })).status).toBe(403);
 });

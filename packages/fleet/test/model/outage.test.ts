@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { isLong, noteAnswers } from '../../src/model/outage.js';
-import type { MemberAnswer } from '../../src/model/outage.js';
+import { isLongOutage, updateOutage } from '../../src/model/outage.js';
+import type { ProbeResult } from '../../src/model/outage.js';
 
 describe('outage detection', () => {
-  it.each<readonly [boolean, readonly MemberAnswer[]]>([
+  it.each<readonly [boolean, readonly ProbeResult[]]>([
     [false, []],
     [true, ['refused']],
     [false, ['silent']],
@@ -16,19 +16,19 @@ describe('outage detection', () => {
     [true, ['refused', 'refused', 'silent', 'silent']],
     [false, ['refused', 'refused', 'silent', 'silent', 'silent']],
   ])('concludes that an outage is %s for the probe results %j', (provesOutage, results) => {
-    expect(noteAnswers(undefined, results, 5) !== undefined).toBe(provesOutage);
+    expect(updateOutage(undefined, results, 5) !== undefined).toBe(provesOutage);
   });
 
   it('spans the first to the last consecutive proof', () => {
-    const first = noteAnswers(undefined, ['refused'], 5);
-    const second = noteAnswers(first, ['refused'], 9);
-    const interrupted = noteAnswers(second, ['silent'], 12);
+    const first = updateOutage(undefined, ['refused'], 5);
+    const second = updateOutage(first, ['refused'], 9);
+    const interrupted = updateOutage(second, ['silent'], 12);
 
-    expect(second).toEqual({ sinceMs: 5, seenMs: 9 });
-    expect(noteAnswers(interrupted, ['refused'], 14)).toEqual({ sinceMs: 14, seenMs: 14 });
+    expect(second).toEqual({ sinceMs: 5, lastSeenMs: 9 });
+    expect(updateOutage(interrupted, ['refused'], 14)).toEqual({ sinceMs: 14, lastSeenMs: 14 });
   });
 });
 
 it('counts an outage as long from half a TTL on', () => {
-  expect([isLong(14_999, 30_000), isLong(15_000, 30_000)]).toEqual([false, true]);
+  expect([isLongOutage(14_999, 30_000), isLongOutage(15_000, 30_000)]).toEqual([false, true]);
 });

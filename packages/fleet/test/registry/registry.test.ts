@@ -4,8 +4,8 @@ import { Presence } from '../../src/registry/presence.js';
 import type { Registry } from '../../src/registry/registry.js';
 import { currentState } from '../../src/model/snapshot.js';
 import { TestCluster } from '../support/cluster.js';
-import { machineOf } from '../support/placing.js';
-import { useStore, valuesBelow } from '../support/store.js';
+import { buildMachine } from '../support/placing.js';
+import { useStore, readValuesUnder } from '../support/store.js';
 
 const client = useStore();
 const hash = '86943ac9f3754cb90f8dd38bf6da7b0cad074592';
@@ -26,7 +26,7 @@ describe("the registry's key layout", () => {
     await cluster.run('web@1.service', 'm1', text);
     await registry.setMachineMetadata('m1', 'disk', 'ssd');
 
-    const values = await valuesBelow(client(), prefix);
+    const values = await readValuesUnder(client(), prefix);
 
     const state = expect.stringContaining('"ID":"m1"') as string;
     expect(Object.fromEntries(values)).toEqual({
@@ -108,7 +108,7 @@ describe('Registry.snapshot', () => {
   });
 
   it("merges user-set metadata with the machine's own", async () => {
-    await cluster.agent('m1').announce(machineOf('m1', { a: '1', b: '2' }));
+    await cluster.agent('m1').announce(buildMachine('m1', { a: '1', b: '2' }));
     await registry.setMachineMetadata('m1', 'b', '3');
     await registry.setMachineMetadata('m1', 'c', '4');
     await registry.setMachineMetadata('m1', 'a', undefined);
@@ -176,12 +176,12 @@ describe('changing units', () => {
       await cluster.submit('a.service');
       await cluster.place('a.service', 'm1');
       await cluster.addMachine('m1');
-      const before = await valuesBelow(client(), prefix);
+      const before = await readValuesUnder(client(), prefix);
 
       expect(await registry.destroyUnit(name)).toBe(false);
       expect(await registry.setTargetState(name, 'loaded')).toBe(false);
       expect(await registry.startUnit(name, 'start')).toBeUndefined();
-      expect(await valuesBelow(client(), prefix)).toEqual(before);
+      expect(await readValuesUnder(client(), prefix)).toEqual(before);
     },
   );
 
@@ -207,7 +207,7 @@ describe('changing units', () => {
 
 describe('Presence', () => {
   it("replaces its predecessor's entry, but not that of another machine", async () => {
-    const machine = machineOf('m1');
+    const machine = buildMachine('m1');
     await cluster.agent('m1').announce(machine);
 
     expect(await cluster.agent('m1').announce({ ...machine, version: 'v0.9.0' })).toBe(true);
@@ -226,12 +226,12 @@ describe('Presence', () => {
       subState: 'running',
     };
     const keepAlive = async (): Promise<void> => {
-      await agent.renew(machineOf('m1'));
+      await agent.renew(buildMachine('m1'));
       await agent.setLaunched('a.service');
       await agent.report(state);
     };
     await cluster.submit('a.service', 'launched');
-    await agent.announce(machineOf('m1'));
+    await agent.announce(buildMachine('m1'));
     await keepAlive();
     const { index } = await registry.snapshot();
     const watch = client().watch(prefix, { recursive: true, waitIndex: index + 1 });
@@ -278,7 +278,7 @@ describe('Presence', () => {
     await agent1.forget('a.service');
     await agent1.clearLaunched('a.service');
 
-    const values = await valuesBelow(client(), prefix);
+    const values = await readValuesUnder(client(), prefix);
     expect([...values.keys()]).toEqual([
       'job/a.service/job-state',
       'state/a.service',

@@ -12,7 +12,7 @@ export class TestAgent {
   /** Units to leave without a machine. */
   readonly unplaced = new Set<string>();
   /** The actions taken, such as "start a.service". */
-  readonly deeds: string[] = [];
+  readonly actions: string[] = [];
   readonly #cluster: TestCluster;
   readonly #clock: Clock;
   readonly #controller = new AbortController();
@@ -36,7 +36,7 @@ export class TestAgent {
   }
 
   /** Waits until all earlier changes to the registry have been handled. */
-  async rest(): Promise<void> {
+  async waitUntilIdle(): Promise<void> {
     const targetRound = this.#rounds + 2;
     while (this.#rounds < targetRound) await this.#clock.sleep(20);
   }
@@ -69,7 +69,7 @@ export class TestAgent {
     }
     const isLaunched = targetState === 'launched';
     if (isLaunched !== this.#running.has(name)) {
-      this.deeds.push(`${isLaunched ? 'start' : 'stop'} ${name}`);
+      this.actions.push(`${isLaunched ? 'start' : 'stop'} ${name}`);
       if (isLaunched) this.#running.add(name);
       else this.#markStopped(name);
     }

@@ -2,8 +2,8 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { ask } from '@corral/kit/testing';
-import type { Answer } from '@corral/kit/testing';
+import { rawFetch } from '@corral/kit/testing';
+import type { RawResponse } from '@corral/kit/testing';
 import type { FastifyInstance } from 'fastify';
 
 export class TestApi {
@@ -23,12 +23,12 @@ export class TestApi {
     return api;
   }
 
-  ask(
+  request(
     method: string,
     path: string,
     options: { readonly body?: string; readonly headers?: Record<string, string | string[]> } = {},
-  ): Promise<Answer> {
-    return ask('http://fleetd', { socketPath: this.socket, method, path, ...options });
+  ): Promise<RawResponse> {
+    return rawFetch('http://fleetd', { socketPath: this.socket, method, path, ...options });
   }
 
   async close(): Promise<void> {

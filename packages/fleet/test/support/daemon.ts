@@ -6,11 +6,11 @@ import { Agent } from '../../src/agent/agent.js';
 import { ClusterView } from '../../src/registry/cluster-view.js';
 import { Presence } from '../../src/registry/presence.js';
 import { Registry } from '../../src/registry/registry.js';
-import type { MemberAnswer } from '../../src/model/outage.js';
+import type { ProbeResult } from '../../src/model/outage.js';
 import type { TargetState } from '../../src/model/snapshot.js';
 import { TestCluster, sleepText } from './cluster.js';
-import { Line } from './line.js';
-import { machineOf } from './placing.js';
+import { StoreConnection } from './line.js';
+import { buildMachine } from './placing.js';
 
 const agentTtlMs = 30_000;
 
@@ -25,15 +25,15 @@ class RestartableUnits extends FakeUnits {
 export type TestMachine = {
   readonly agent: Agent;
   readonly units: FakeUnits;
-  readonly line: Line;
+  readonly connection: StoreConnection;
   readonly log: RecordingLog;
   /** The results that the machine gets when it probes the store's members. */
-  readonly store: { answers: readonly MemberAnswer[] };
+  readonly store: { probeResults: readonly ProbeResult[] };
   /** Ends the agent, leaving its units untouched. */
   crash(): Promise<void>;
 };
 
-export class Machines extends TestCluster {
+export class AgentCluster extends TestCluster {
   readonly clock = new ManualClock();
   readonly #crashFunctions: (() => Promise<void>)[] = [];
 
@@ -50,16 +50,16 @@ export class Machines extends TestCluster {
     } = {},
   ): TestMachine {
     const { prefix, clock } = this;
-    const connection = new Line(this.etcd);
+    const connection = new StoreConnection(this.etcd);
     const log = new RecordingLog();
     const { etcd } = connection;
     const registry = new Registry({ etcd, prefix, logger: log });
     const shared = { etcd, prefix, registry, clock, logger: log };
     const view = new ClusterView({ ...shared, rereadMs: 10_000, isWatching: true });
-    const store: TestMachine['store'] = { answers: ['silent', 'silent', 'silent'] };
+    const store: TestMachine['store'] = { probeResults: ['silent', 'silent', 'silent'] };
     const storeMembers = {
-      learn: () => Promise.resolve(),
-      ask: () => Promise.resolve(store.answers),
+      refresh: () => Promise.resolve(),
+      probeAll: () => Promise.resolve(store.probeResults),
       close: () => undefined,
     };
     const agent = new Agent({
@@ -70,7 +70,7 @@ export class Machines extends TestCluster {
       ttlMs: agentTtlMs,
       storeMembers,
       fenceMemory: { ageMs: () => undefined, keep: () => undefined },
-      machine: () => ({ ...machineOf(machineId, metadata), publicIp }),
+      machine: () => ({ ...buildMachine(machineId, metadata), publicIp }),
       presence: new Presence({ etcd, prefix, machineId, ttlMs: agentTtlMs }),
     });
     const crash = async (): Promise<void> => {
@@ -79,7 +79,7 @@ export class Machines extends TestCluster {
       await agent.abandon();
     };
     this.#crashFunctions.push(crash);
-    return { agent, units, line: connection, log, store, crash };
+    return { agent, units, connection, log, store, crash };
   }
 
   async launch(
@@ -91,7 +91,7 @@ export class Machines extends TestCluster {
   }
 
   /** Advances the clock until the assertion passes. */
-  async until(assertion: () => void | Promise<void>): Promise<void> {
+  async advanceUntil(assertion: () => void | Promise<void>): Promise<void> {
     await vi.waitFor(
       async () => {
         await this.clock.advance(100);
@@ -103,10 +103,10 @@ export class Machines extends TestCluster {
   }
 
   /** Advances the clock by `ms`, letting the requests on `connections` finish after each step. */
-  async pass(ms: number, ...connections: readonly Line[]): Promise<void> {
+  async advance(ms: number, ...connections: readonly StoreConnection[]): Promise<void> {
     for (let elapsedMs = 0; elapsedMs < ms; elapsedMs += 500) {
       await this.clock.advance(500);
-      for (const connection of connections) await connection.quiet();
+      for (const connection of connections) await connection.waitUntilIdle();
     }
   }
 

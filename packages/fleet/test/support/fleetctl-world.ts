@@ -12,13 +12,13 @@ import { TestAgent } from './agent.js';
 import { TestApi } from './api.js';
 import { TestCluster } from './cluster.js';
 import { fastClock, fleetctl } from './fleetctl.js';
-import type { Ran } from './fleetctl.js';
+import type { RunResult } from './fleetctl.js';
 
-export class World {
+export class FleetctlFixture {
   readonly cluster: TestCluster;
   readonly agent: TestAgent;
   readonly api: TestApi;
-  readonly folder = mkdtempSync(join(tmpdir(), 'corral-fleetctl-'));
+  readonly dir = mkdtempSync(join(tmpdir(), 'corral-fleetctl-'));
 
   private constructor(cluster: TestCluster, agent: TestAgent, api: TestApi) {
     this.cluster = cluster;
@@ -29,7 +29,7 @@ export class World {
   static async start(
     etcd: EtcdClient,
     overrides: Partial<FleetApiOptions & Pick<Machine, 'id' | 'publicIp' | 'metadata'>> = {},
-  ): Promise<World> {
+  ): Promise<FleetctlFixture> {
     const { id = 'm1', publicIp = '10.0.0.3', metadata, ...apiOverrides } = overrides;
     const cluster = new TestCluster(etcd);
     const { registry, log } = cluster;
@@ -44,30 +44,30 @@ export class World {
     const agent = new TestAgent(cluster, id, fastClock);
     await cluster.addMachine(id, { publicIp, ...(metadata && { metadata }) });
     agent.start();
-    return new World(cluster, agent, api);
+    return new FleetctlFixture(cluster, agent, api);
   }
 
   /** Arguments that start with "./" refer to files in `dir`. */
-  run(line: string, io: Partial<Io> = {}): Promise<Ran> {
-    const args = line.split(' ').map((arg) => arg.replace(/^\.\//, `${this.folder}/`));
+  run(line: string, io: Partial<Io> = {}): Promise<RunResult> {
+    const args = line.split(' ').map((arg) => arg.replace(/^\.\//, `${this.dir}/`));
     return fleetctl(['--endpoint', `unix://${this.api.socket}`, ...args], io);
   }
 
-  write(name: string, command: string, extraLines = ''): void {
-    writeFileSync(join(this.folder, name), `[Service]\nExecStart=${command}\n${extraLines}`);
+  writeUnit(name: string, command: string, extraLines = ''): void {
+    writeFileSync(join(this.dir, name), `[Service]\nExecStart=${command}\n${extraLines}`);
   }
 
   async textOf(unit: string): Promise<string | undefined> {
     return (await this.cluster.registry.snapshot()).jobs.get(unit)?.file.text;
   }
 
-  async targetOf(unit: string): Promise<TargetState | undefined> {
+  async targetStateOf(unit: string): Promise<TargetState | undefined> {
     return (await this.cluster.registry.snapshot()).jobs.get(unit)?.targetState;
   }
 
   async close(): Promise<void> {
     await this.agent.stop();
     await this.api.close();
-    rmSync(this.folder, { recursive: true, force: true });
+    rmSync(this.dir, { recursive: true, force: true });
   }
 }

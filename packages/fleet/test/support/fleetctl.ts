@@ -1,6 +1,6 @@
 // Runs Corral's fleetctl in this process, with shortened waits.
 import { PassThrough } from 'node:stream';
-import { everyWith, systemClock } from '@corral/kit';
+import { everyUsingTimer, systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import type { Io } from '../../src/fleetctl/context.js';
 import { runFleetctl } from '../../src/fleetctl/run.js';
@@ -14,13 +14,13 @@ export const fastClock: Clock = {
   setTimer: (delayMs, callback, options) =>
     systemClock.setTimer(delayMs / speedup, callback, options),
   sleep: (delayMs, options) => systemClock.sleep(delayMs / speedup, options),
-  every: (periodMs, callback) => everyWith(fastClock, periodMs, callback),
+  every: (periodMs, callback) => everyUsingTimer(fastClock, periodMs, callback),
 };
 
 /** The default clock. Waits are shortened but `now` is real, so a slow machine does not trigger timeouts. */
 const shortWaitClock: Clock = { ...fastClock, now: () => systemClock.now() };
 
-export type Ran = {
+export type RunResult = {
   readonly stdout: string;
   readonly stderr: string;
   readonly code: number;
@@ -28,7 +28,7 @@ export type Ran = {
   readonly programs: readonly string[];
 };
 
-export async function fleetctl(args: readonly string[], io: Partial<Io> = {}): Promise<Ran> {
+export async function fleetctl(args: readonly string[], io: Partial<Io> = {}): Promise<RunResult> {
   let stdout = '';
   let stderr = '';
   const programs: string[] = [];

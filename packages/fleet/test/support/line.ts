@@ -3,7 +3,7 @@ import { setImmediate } from 'node:timers/promises';
 import { ClientError } from '@corral/etcd-client';
 import type { EtcdClient } from '@corral/etcd-client';
 
-export class Line {
+export class StoreConnection {
   readonly etcd: Pick<EtcdClient, 'keys' | 'watch'>;
   isCut = false;
   /** Only requests for matching keys fail. */
@@ -22,7 +22,7 @@ export class Line {
   }
 
   /** Resolves when no request is in flight, including follow-ups to the last response. */
-  async quiet(): Promise<void> {
+  async waitUntilIdle(): Promise<void> {
     for (let idleIterations = 0; idleIterations < 5; idleIterations += 1) {
       await setImmediate();
       if (this.#inFlight > 0) idleIterations = 0;

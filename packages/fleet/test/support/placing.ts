@@ -4,21 +4,21 @@ import { readRequirements } from '../../src/model/requirements.js';
 import type { Assignments, Job, Machine } from '../../src/model/snapshot.js';
 import { parseUnitText, unitFile } from '../../src/model/unit-text.js';
 
-export type UnitPlan = {
+export type UnitSpec = {
   /** The lines of the [X-Fleet] section. */
-  readonly asks?: readonly string[];
+  readonly xFleet?: readonly string[];
   readonly on?: string | undefined;
   readonly state?: Job['targetState'];
 };
 
-export function machineOf(id: string, metadata: Readonly<Record<string, string>> = {}): Machine {
+export function buildMachine(id: string, metadata: Readonly<Record<string, string>> = {}): Machine {
   const defaults = { publicIp: '10.0.0.1', isEngineDisabled: false, version: 'v1.0.0' };
   return { id, metadata: new Map(Object.entries(metadata)), ...defaults };
 }
 
 export function buildJob(
   name: string,
-  { asks: xFleet = [], on, state = 'launched' }: UnitPlan = {},
+  { xFleet = [], on, state = 'launched' }: UnitSpec = {},
 ): Job {
   const file = unitFile(
     parseUnitText(`[Service]\nExecStart=/bin/true\n[X-Fleet]\n${xFleet.join('\n')}`),
@@ -34,13 +34,13 @@ export function buildJob(
   };
 }
 
-export function clusterOf(
+export function buildCluster(
   machines: Readonly<Record<string, Readonly<Record<string, string>>>>,
-  units: Readonly<Record<string, UnitPlan>>,
+  units: Readonly<Record<string, UnitSpec>>,
 ): Assignments {
   return {
     machines: new Map(
-      Object.entries(machines).map(([id, metadata]) => [id, machineOf(id, metadata)]),
+      Object.entries(machines).map(([id, metadata]) => [id, buildMachine(id, metadata)]),
     ),
     jobs: new Map(Object.entries(units).map(([name, spec]) => [name, buildJob(name, spec)])),
     index: 1,
@@ -48,7 +48,7 @@ export function clusterOf(
 }
 
 /** Returns the cluster after the tasks, enforcing the same preconditions as the store. */
-export function carriedOut(cluster: Assignments, tasks: readonly Task[]): Assignments {
+export function applyTasks(cluster: Assignments, tasks: readonly Task[]): Assignments {
   const jobs = new Map(cluster.jobs);
   for (const { kind, unit, machineId } of tasks) {
     const job = jobs.get(unit);
@@ -62,7 +62,7 @@ export function carriedOut(cluster: Assignments, tasks: readonly Task[]): Assign
 }
 
 /** Maps each placed unit to its machine. */
-export function targetsOf({ jobs }: Assignments): Readonly<Record<string, string>> {
+export function placementsByUnit({ jobs }: Assignments): Readonly<Record<string, string>> {
   return Object.fromEntries(
     [...jobs.values()].flatMap(({ name, target }) =>
       target === undefined ? [] : [[name, target]],

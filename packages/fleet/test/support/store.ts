@@ -15,7 +15,10 @@ export function useStore(): () => EtcdClient {
 }
 
 /** Returns all values under `prefix`, keyed by their path relative to it. */
-export async function valuesBelow(etcd: EtcdClient, prefix: string): Promise<Map<string, string>> {
+export async function readValuesUnder(
+  etcd: EtcdClient,
+  prefix: string,
+): Promise<Map<string, string>> {
   const values = new Map<string, string>();
   const walk = (node: EtcdNode): void => {
     if (!node.dir) values.set(node.key.slice(prefix.length), node.value ?? '');

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
 import { clientPreface } from '../../src/frame-reader.js';
-import { frameFlag, frameOf, frameType } from '../../src/frames.js';
+import { frameFlag, buildFrame, frameType } from '../../src/frames.js';
 import { HpackDecoder } from '../../src/hpack/decoder.js';
 import { encodeFields } from '../../src/hpack/encoder.js';
 
@@ -48,7 +48,7 @@ export class RawClient implements Disposable {
     const socket = connect(port, '127.0.0.1');
     await once(socket, 'connect');
     const client = new RawClient(socket);
-    client.send(clientPreface, frameOf(frameType.settings, 0, 0, settings));
+    client.send(clientPreface, buildFrame(frameType.settings, 0, 0, settings));
     return client;
   }
 
@@ -69,9 +69,9 @@ export class RawClient implements Disposable {
   }
 
   /** Uses a PING to wait until the server has processed everything sent so far. */
-  async settled(): Promise<void> {
+  async roundTrip(): Promise<void> {
     const payload = Buffer.from(`ping ${String((this.#pingCount += 1)).padStart(3, '0')}`);
-    this.send(frameOf(frameType.ping, 0, 0, payload));
+    this.send(buildFrame(frameType.ping, 0, 0, payload));
     for (;;) {
       const index = this.frames.findIndex((frame) => frame.payload.equals(payload));
       if (index >= 0) {
@@ -82,16 +82,16 @@ export class RawClient implements Disposable {
     }
   }
 
-  async closed(): Promise<void> {
+  async waitForClose(): Promise<void> {
     if (!this.socket.closed) await once(this.socket, 'close');
   }
 
   /** Returns the received frames as `type id` strings. */
-  seen(): readonly string[] {
+  describeFrames(): readonly string[] {
     return this.frames.map(({ type, id }) => `${typeNames[type] ?? type} ${id}`);
   }
 
-  fieldsOf(frame: Frame): Record<string, string> {
+  decodeFields(frame: Frame): Record<string, string> {
     const fields = this.#decoder.decode(frame.payload, 0, frame.payload.length);
     return Object.fromEntries(fields.map(({ name, value }) => [name, value]));
   }
@@ -102,7 +102,7 @@ export class RawClient implements Disposable {
 
   async #waitForChange(): Promise<void> {
     if (this.socket.closed)
-      throw new Error(`connection closed; received: ${this.seen().join(', ')}`);
+      throw new Error(`connection closed; received: ${this.describeFrames().join(', ')}`);
     await new Promise<void>((resolve) => this.#waiters.push(resolve));
   }
 
@@ -112,7 +112,7 @@ export class RawClient implements Disposable {
 }
 
 /** Builds the HEADERS frame of a call, with `flags` in addition to END_HEADERS. */
-export function requestHead(
+export function headersFrame(
   id: number,
   path: string,
   headers: Record<string, string> = {},
@@ -125,21 +125,21 @@ export function requestHead(
     ['content-type', 'application/grpc'],
     ...Object.entries(headers),
   ]);
-  return frameOf(frameType.headers, frameFlag.endHeaders | flags, id, block);
+  return buildFrame(frameType.headers, frameFlag.endHeaders | flags, id, block);
 }
 
-export function data(id: number, payload: Uint8Array, isLast = false): Buffer {
-  return frameOf(frameType.data, isLast ? frameFlag.endStream : 0, id, payload);
+export function dataFrame(id: number, payload: Uint8Array, isLast = false): Buffer {
+  return buildFrame(frameType.data, isLast ? frameFlag.endStream : 0, id, payload);
 }
 
-export function number(type: keyof typeof frameType, id: number, value: number): Buffer {
+export function numericFrame(type: keyof typeof frameType, id: number, value: number): Buffer {
   const payload = Buffer.alloc(4);
   payload.writeUInt32BE(value);
-  return frameOf(frameType[type], 0, id, payload);
+  return buildFrame(frameType[type], 0, id, payload);
 }
 
 /** Returns the error code and debug text of a GOAWAY or RST_STREAM frame. */
-export function reasonOf(frame: Frame): { code: number; text: string } {
+export function parseErrorPayload(frame: Frame): { code: number; text: string } {
   const offset = frame.type === frameType.goAway ? 4 : 0;
   return {
     code: frame.payload.readUInt32BE(offset),

@@ -63,7 +63,7 @@ export type CallResult = {
 };
 
 /** Adds the 5-byte gRPC prefix to a message. */
-export function framed(message: string | Uint8Array): Buffer {
+export function withPrefix(message: string | Uint8Array): Buffer {
   const body = Buffer.from(message);
   const prefix = Buffer.alloc(5);
   prefix.writeUInt32BE(body.length, 1);
@@ -81,13 +81,13 @@ export function splitMessages(data: Buffer): readonly string[] {
 }
 
 /** Opens a disposable session with Node's HTTP/2 client. */
-export function nodeClient(port: number): ClientHttp2Session & Disposable {
+export function connectNodeClient(port: number): ClientHttp2Session & Disposable {
   const session = connect(`http://127.0.0.1:${port}`);
   return Object.assign(session, { [Symbol.dispose]: () => session.destroy() });
 }
 
 /** Makes one call with Node's HTTP/2 client. */
-export async function call(
+export async function sendGrpcCall(
   session: ClientHttp2Session,
   path: string,
   body: Uint8Array,

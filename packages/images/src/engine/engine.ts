@@ -7,10 +7,10 @@ import type Docker from 'dockerode';
 import {
   ClusterError,
   errorMessage,
-  ownUserId,
-  shellWord,
+  currentUserId,
+  shellQuote,
   systemErrorCode,
-  unbracketed,
+  unbracketHost,
 } from '@corral/kit';
 import { readDockerFile } from './docker-files.js';
 import { askOldestApi, askVersions } from './engine-version.js';
@@ -165,7 +165,7 @@ function connectionOf(address: string, settings: EngineSettings = {}): Docker.Do
   const isVerified = settings['DOCKER_TLS_VERIFY'] !== undefined;
   const isTls = isVerified || settings['DOCKER_TLS'] !== undefined;
   const port = url.port === '' ? (isTls ? 2376 : 2375) : Number(url.port);
-  const place = { ...plain, host: unbracketed(url.hostname), port };
+  const place = { ...plain, host: unbracketHost(url.hostname), port };
   if (!isTls) return place;
   const folder = settings['DOCKER_CERT_PATH'] ?? '';
   const read = (name: string): string => {
@@ -185,14 +185,14 @@ function noEngine(attempts: readonly Attempt[], environment: Environment): Clust
   const forbidden = attempts.find(({ error }) => systemErrorCode(error) === 'EACCES');
   if (forbidden !== undefined) {
     const path = forbidden.address.replace(/^unix:\/\//, '');
-    const user = environment['USER'] ?? String(ownUserId());
+    const user = environment['USER'] ?? String(currentUserId());
     return new ClusterError(
       'E_DOCKER_PERMISSION',
       `${path} exists (${describeOwner(path)}), but ${user} has no permission to use it (EACCES)`,
       {
         details: { tried },
         remedies: [
-          `sudo usermod -aG docker ${shellWord(user)}  # then log in again`,
+          `sudo usermod -aG docker ${shellQuote(user)}  # then log in again`,
           'use rootless Docker',
           withoutEngine,
         ],

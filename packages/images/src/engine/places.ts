@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { ClusterError, ownHome, ownUserId, systemErrorCode } from '@corral/kit';
+import { ClusterError, homeDirectory, currentUserId, systemErrorCode } from '@corral/kit';
 import { readDockerFile } from './docker-files.js';
 import { outerDockerHost } from './docker-host.js';
 
@@ -26,7 +26,7 @@ const knownForms = 'only unix:// and tcp:// are supported';
 /** Throws ClusterError E_NO_DOCKER where what was chosen cannot be used. */
 export function placesToTry(
   environment: Environment,
-  home: string = ownHome(),
+  home: string = homeDirectory(),
 ): readonly EnginePlace[] {
   const given = outerDockerHost(environment);
   if (given !== '') {
@@ -40,7 +40,7 @@ export function placesToTry(
   }
   const chosen = chosenContext(environment, home);
   if (chosen !== undefined) return [chosen];
-  const runtimeFolder = environment['XDG_RUNTIME_DIR'] ?? `/run/user/${ownUserId()}`;
+  const runtimeFolder = environment['XDG_RUNTIME_DIR'] ?? `/run/user/${currentUserId()}`;
   const places = [
     { rule: 'socket', address: 'unix:///var/run/docker.sock' },
     { rule: 'rootless socket', address: `unix://${join(runtimeFolder, 'docker.sock')}` },

@@ -4,7 +4,7 @@ import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { Script } from 'node:vm';
 
-export type Bundled = {
+export type LoadedBundle = {
   readonly source: Buffer;
   readonly script: Script;
   /** Starts the program. */
@@ -32,7 +32,7 @@ export function runBundle(dir: URL): boolean {
 }
 
 /** Returns undefined if the bundle is missing or older than one of its inputs. */
-export function readBundle(dir: URL): Bundled | undefined {
+export function readBundle(dir: URL): LoadedBundle | undefined {
   const file = new URL('main.cjs', dir);
   let source: Buffer;
   try {
@@ -64,7 +64,7 @@ export function readBundle(dir: URL): Bundled | undefined {
 }
 
 /** Wraps bundled code in a function. The function is in strict mode because the code came from ES modules. */
-export function asFunction(code: string): string {
+export function wrapBundleCode(code: string): string {
   return `(function (require, importBundled, metaOfBundled) {'use strict';${code}\n})`;
 }
 
@@ -74,7 +74,7 @@ function importModule(url: string): Promise<unknown> {
 }
 
 /** Returns the contents of the cache file for the `code` that V8 compiled from `source`. */
-export function encodeCompiled(source: Buffer, code: Buffer): Buffer {
+export function encodeCodeCache(source: Buffer, code: Buffer): Buffer {
   const header = Buffer.alloc(cacheHeaderBytes);
   header.writeUInt32BE(sampledChecksum(source, code));
   return Buffer.concat([header, code]);
@@ -120,3 +120,13 @@ function nodeFingerprint(): string {
   const { size, mtimeMs } = statSync(process.execPath);
   return `${process.version} ${process.arch} ${size} ${Math.floor(mtimeMs / 1000)}`;
 }
+
+// Deprecated aliases for names that earlier releases exported.
+export {
+  /** @deprecated Use `wrapBundleCode`. */
+  wrapBundleCode as asFunction,
+  /** @deprecated Use `encodeCodeCache`. */
+  encodeCodeCache as encodeCompiled,
+  /** @deprecated Use `LoadedBundle`. */
+  type LoadedBundle as Bundled,
+};

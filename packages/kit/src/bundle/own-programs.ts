@@ -6,7 +6,7 @@
  * runs at boot, or do `nothing` because each use starts the program afresh. `cluster` is for a
  * program that runs on no node.
  */
-export type Renewal =
+export type ReloadStrategy =
   /**
    * `end` says how to terminate the unit. `kill` leaves running whatever the program manages, which
    * `stop` would shut down.
@@ -16,7 +16,7 @@ export type Renewal =
   | { readonly by: 'nothing' }
   | { readonly by: 'cluster' };
 
-export type OwnProgram = {
+export type BuiltinProgram = {
   /** The command name, which is the same on nodes. */
   readonly name: string;
   /** The program's directory under packages/. */
@@ -40,7 +40,7 @@ export type OwnProgram = {
   /** How `corral dev` deploys the program. Absent if `corral dev` cannot deploy it to a cluster. */
   readonly dev?: {
     readonly name: string;
-    readonly renewal: Renewal;
+    readonly renewal: ReloadStrategy;
     /** Whether other code loads the package as a library instead of starting the program. */
     readonly isLibrary?: boolean;
     /** Additional names for the component, such as those of parts that run only inside this program. */
@@ -48,7 +48,7 @@ export type OwnProgram = {
   };
 };
 
-export const ownPrograms = [
+export const builtinPrograms = [
   {
     name: 'etcd2',
     package: 'kv-raft',
@@ -183,32 +183,48 @@ export const ownPrograms = [
     place: 'everywhere',
     dev: { name: 'update_engine_client', renewal: { by: 'nothing' } },
   },
-] as const satisfies readonly OwnProgram[];
+] as const satisfies readonly BuiltinProgram[];
 
 /** Returns the names of the programs that are installed in one of `locations`, in table order. */
-export function programsAt(...locations: readonly OwnProgram['place'][]): readonly string[] {
-  return ownPrograms.flatMap(({ name, place }) => (locations.includes(place) ? [name] : []));
+export function programNamesIn(
+  ...locations: readonly BuiltinProgram['place'][]
+): readonly string[] {
+  return builtinPrograms.flatMap(({ name, place }) => (locations.includes(place) ? [name] : []));
 }
 
 type FieldValues<Key extends string> = Extract<
-  (typeof ownPrograms)[number],
+  (typeof builtinPrograms)[number],
   Record<Key, string>
 >[Key];
 
 /** The names of the component images, in table order. */
 export const componentImages: readonly (FieldValues<'image'> | FieldValues<'aloneIn'>)[] = [
-  ...new Set(ownPrograms.flatMap((program) => ('image' in program ? [program.image] : []))),
-  ...ownPrograms.flatMap((program) => ('aloneIn' in program ? [program.aloneIn] : [])),
+  ...new Set(builtinPrograms.flatMap((program) => ('image' in program ? [program.image] : []))),
+  ...builtinPrograms.flatMap((program) => ('aloneIn' in program ? [program.aloneIn] : [])),
 ];
 
 /** Each component's name with the aliases that a user may type for it, such as "kv-raft (proxy, raft, store)". */
-export const componentWords = ownPrograms.flatMap((program: OwnProgram) => {
+export const componentLabels = builtinPrograms.flatMap((program: BuiltinProgram) => {
   if (program.dev === undefined) return [];
   const { name, aliases = [] } = program.dev;
   return [aliases.length === 0 ? name : `${name} (${aliases.join(', ')})`];
 });
 
 /** The component names that `corral dev` accepts. */
-export const componentNames = ownPrograms.flatMap((program) =>
+export const componentNames = builtinPrograms.flatMap((program) =>
   'dev' in program ? [program.dev.name] : [],
 );
+
+// Deprecated aliases for names that earlier releases exported.
+export {
+  /** @deprecated Use `programNamesIn`. */
+  programNamesIn as programsAt,
+  /** @deprecated Use `ReloadStrategy`. */
+  type ReloadStrategy as Renewal,
+  /** @deprecated Use `BuiltinProgram`. */
+  type BuiltinProgram as OwnProgram,
+  /** @deprecated Use `builtinPrograms`. */
+  builtinPrograms as ownPrograms,
+  /** @deprecated Use `componentLabels`. */
+  componentLabels as componentWords,
+};

@@ -66,6 +66,6 @@ export class ClusterError extends CodedError<ClusterErrorCode> {
   }
 }
 
-export function isCode(error: unknown, code: ClusterErrorCode): boolean {
+export function hasErrorCode(error: unknown, code: ClusterErrorCode): boolean {
   return error instanceof ClusterError && error.code === code;
 }

@@ -45,6 +45,12 @@ export function errorMessage(error: unknown): string {
  * Returns the message of an error from Node's `parseArgs`, without the advice about arguments that
  * start with a dash.
  */
-export function argumentsMessage(error: unknown): string {
+export function parseArgsErrorMessage(error: unknown): string {
   return errorMessage(error).replace(/\. To specify a positional argument[^]*$/, '');
 }
+
+// Deprecated aliases for names that earlier releases exported.
+export {
+  /** @deprecated Use `parseArgsErrorMessage`. */
+  parseArgsErrorMessage as argumentsMessage,
+};

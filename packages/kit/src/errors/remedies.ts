@@ -6,7 +6,7 @@
  * Command templates. `*` stands for any text, and `%` for the option that names a cluster
  * (`NameFlag`). An explanation of a command goes in a trailing shell comment.
  */
-export type Advice =
+export type CommandTemplate =
   // clusters
   | `corral ${'ls' | 'gc' | 'open' | 'version' | 'help *' | 'start *' | 'upgrade*'}`
   | `corral up ${'*' | '--runtime process' | `OTHER-NAME --runtime ${'docker' | 'process'}`}`
@@ -77,19 +77,22 @@ type ProseRemedy =
   | `--${string}`;
 
 export type Remedy =
-  | ExpandTemplate<Advice>
-  | `${ExpandTemplate<Advice>}  # ${string}`
+  | ExpandTemplate<CommandTemplate>
+  | `${ExpandTemplate<CommandTemplate>}  # ${string}`
   | ProseRemedy;
 
 /** A sentence that ends with a remedy, such as `to start over: corral up`. */
-export type Hint = `${string}${':' | ';'} ${ExpandTemplate<Advice>}${'' | '\n'}`;
+export type Hint = `${string}${':' | ';'} ${ExpandTemplate<CommandTemplate>}${'' | '\n'}`;
 
 /** Casts text to a `Remedy` without checking it, for the corrected form of a command that the user typed. */
-export function asGiven(text: string): Remedy {
+export function uncheckedRemedy(text: string): Remedy {
   return text as Remedy;
 }
 
 /** Joins several remedies into one shell line. */
-export function joined(remedies: readonly Remedy[], separator: ' && ' | '; ' = ' && '): Remedy {
-  return asGiven(remedies.join(separator));
+export function joinRemedies(
+  remedies: readonly Remedy[],
+  separator: ' && ' | '; ' = ' && ',
+): Remedy {
+  return uncheckedRemedy(remedies.join(separator));
 }

@@ -10,12 +10,12 @@ import { isAlive } from '../machine/programs.js';
 const namePattern = /^corral-work\.(\d+)\./;
 
 /** Creates a temporary directory. The caller removes it when the work is done. */
-export function makeTemporary(): string {
+export function makeTempDir(): string {
   return mkdtempSync(join(tmpdir(), `corral-work.${process.pid}.`));
 }
 
 /** Lists the current user's temporary directories whose creating process has exited. */
-export function listAbandoned(
+export function listAbandonedTempDirs(
   environment: Readonly<Record<string, string | undefined>>,
 ): readonly string[] {
   const dir = environment['TMPDIR'] ?? tmpdir();
@@ -38,7 +38,7 @@ function isOwnedByCurrentUser(path: string): boolean {
  * Removes a temporary directory. Anything that a killed tool left mounted in it is unmounted first,
  * so that files behind a mount point are never deleted.
  */
-export async function removeTemporary(dir: string): Promise<void> {
+export async function removeTempDir(dir: string): Promise<void> {
   for (const mount of listMountsUnder(dir)) {
     await once(spawn('umount', [mount], { stdio: 'ignore' }), 'close').catch(() => undefined);
   }
@@ -54,3 +54,13 @@ function listMountsUnder(dir: string): readonly string[] {
   const mountPoints = mounts.map((line) => line.split(' ')[1] ?? '');
   return mountPoints.filter((mountPoint) => mountPoint.startsWith(`${dir}/`)).reverse();
 }
+
+// Deprecated aliases for names that earlier releases exported.
+export {
+  /** @deprecated Use `makeTempDir`. */
+  makeTempDir as makeTemporary,
+  /** @deprecated Use `listAbandonedTempDirs`. */
+  listAbandonedTempDirs as listAbandoned,
+  /** @deprecated Use `removeTempDir`. */
+  removeTempDir as removeTemporary,
+};

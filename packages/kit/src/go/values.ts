@@ -41,7 +41,7 @@ export function parseGoDuration(text: string): number | undefined {
 }
 
 /** Formats a duration as Go does: 919.052304ms, 1m50.75s, 2h0m3s. */
-export function goDuration(milliseconds: number): string {
+export function formatGoDuration(milliseconds: number): string {
   if (milliseconds <= 0) return '0s';
   if (milliseconds < 1000) return `${milliseconds}ms`;
   const seconds = milliseconds / 1000;

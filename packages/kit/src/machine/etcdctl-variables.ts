@@ -8,7 +8,7 @@ type Variables = Readonly<Record<string, string>>;
 const markerPrefix = 'CORRAL_';
 
 /** Returns the variables together with their marker variables. */
-export function withMarks(variables: Variables): Record<string, string> {
+export function withMarkerVariables(variables: Variables): Record<string, string> {
   const markers = Object.entries(variables).map(
     ([name, value]) => [markerPrefix + name, value] as const,
   );
@@ -16,7 +16,7 @@ export function withMarks(variables: Variables): Record<string, string> {
 }
 
 /** Whether the variable still has the value that Corral gave it. */
-export function isMarked(
+export function isSetByCorral(
   name: string,
   environment: Readonly<Record<string, string | undefined>>,
 ): boolean {

@@ -26,7 +26,7 @@ export class HeldPipeError extends CodedError<'E_HELD_PIPE'> {}
  * closes its end. Throws `HeldPipeError` if the descriptor is not a pipe, because the process would
  * then outlive its owner.
  */
-export function joinOwner(
+export function connectToOwner(
   environment: Readonly<Record<string, string | undefined>>,
   onOwnerGone: () => void,
 ): Readiness {

@@ -6,21 +6,21 @@ import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 /** Returns 0 on systems without user IDs. */
-export function ownUserId(): number {
+export function currentUserId(): number {
   return process.getuid?.() ?? 0;
 }
 
 /** Returns the user's home directory, or a per-user temporary directory if the user has none. */
-export function ownHome(): string {
+export function homeDirectory(): string {
   try {
     return homedir();
   } catch {
-    return join(tmpdir(), `home-${ownUserId()}`);
+    return join(tmpdir(), `home-${currentUserId()}`);
   }
 }
 
 /** Returns undefined if the machine has no ID (machine-id(5)). */
-export function ownMachineId(): string | undefined {
+export function localMachineId(): string | undefined {
   try {
     return readFileSync('/etc/machine-id', 'utf8').trim();
   } catch {

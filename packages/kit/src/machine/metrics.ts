@@ -39,7 +39,7 @@ export class Counter {
 type Series = { readonly counts: number[]; sum: number; count: number };
 
 /** A histogram of durations, exported in seconds. */
-export class Durations {
+export class DurationHistogram {
   readonly #names: readonly string[];
   readonly #bounds: readonly number[];
   readonly #series = new Map<Labels, Series>();
@@ -100,7 +100,7 @@ export class Durations {
 }
 
 /** Returns `count` bucket bounds in seconds, starting at `first` and doubling each time. */
-export function doublingBounds(first: number, count: number): readonly number[] {
+export function exponentialBuckets(first: number, count: number): readonly number[] {
   return Array.from({ length: count }, (_, i) => first * 2 ** i);
 }
 
@@ -120,7 +120,7 @@ export function renderFamily(
  * Collects the standard `process_*` metrics of Prometheus client libraries. Metrics that the system
  * does not provide are omitted (proc(5)).
  */
-export async function processFigures(): Promise<ReadonlyMap<string, number>> {
+export async function collectProcessMetrics(): Promise<ReadonlyMap<string, number>> {
   const { user, system } = process.cpuUsage();
   const metrics = new Map([
     ['process_cpu_seconds_total', (user + system) / 1e6],

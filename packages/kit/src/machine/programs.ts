@@ -5,7 +5,7 @@ import { delimiter, join } from 'node:path';
 import { errorMessage, systemErrorCode } from '../errors/errors.js';
 
 /** The directories of system programs. The sbin directories are often missing from PATH. */
-export const systemFolders = [
+export const systemBinDirs = [
   '/usr/local/sbin',
   '/usr/local/bin',
   '/usr/sbin',
@@ -24,7 +24,7 @@ export const etcdShimDirectory = 'corral-etcd-shim';
 export function findTool(
   name: string,
   environment: Readonly<Record<string, string | undefined>> | undefined,
-  fallbackDirs: readonly string[] = systemFolders,
+  fallbackDirs: readonly string[] = systemBinDirs,
 ): string | undefined {
   const dirs = [...(environment?.['PATH'] ?? '').split(delimiter), ...fallbackDirs];
   for (const dir of dirs) {
@@ -41,7 +41,7 @@ export function findTool(
 }
 
 /** Resolves with the child's exit code, or with 1 if a signal killed it. Rejects if the child could not start. */
-export function exitCodeOf(child: ChildProcess, name: string): Promise<number> {
+export function waitForExitCode(child: ChildProcess, name: string): Promise<number> {
   return new Promise((resolve, reject) => {
     child.once('error', (error) => {
       reject(new Error(`cannot run ${name}: ${errorMessage(error)}`, { cause: error }));
@@ -56,7 +56,7 @@ export function exitCodeOf(child: ChildProcess, name: string): Promise<number> {
  */
 export function isAlive(pid: number): boolean {
   try {
-    if (!showsProcesses()) return process.kill(pid, 0);
+    if (!hasProcFs()) return process.kill(pid, 0);
     const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
     return stat.slice(stat.lastIndexOf(')') + 2, stat.lastIndexOf(')') + 3) !== 'Z';
   } catch (error) {
@@ -66,6 +66,6 @@ export function isAlive(pid: number): boolean {
 }
 
 /** Whether /proc is available, as on Linux. On other systems, nodes can only be containers. */
-export function showsProcesses(): boolean {
+export function hasProcFs(): boolean {
   return existsSync('/proc/self');
 }

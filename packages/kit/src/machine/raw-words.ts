@@ -2,7 +2,7 @@
 // replaces bytes that are not valid UTF-8 with U+FFFD, both when it reads arguments and when it
 // passes them to another program.
 import { readFileSync } from 'node:fs';
-import { hasRawBytes, rawText, rawTextBytes } from '../text/raw-text.js';
+import { hasRawBytes, decodeRawText, encodeRawText } from '../text/raw-text.js';
 
 const replacementChar = '\ufffd';
 /** Linux rejects a single argument of 128 KiB or more. */
@@ -12,14 +12,15 @@ const argLengthMax = 100_000;
  * Returns this program's arguments as raw text. Throws if bytes may have been replaced and the
  * system does not expose the original command line.
  */
-export function ownWords(
+export function readRawArgs(
   args = process.argv.slice(2),
   readProc = readProcEntries,
 ): readonly string[] {
   if (!args.some((arg) => arg.includes(replacementChar))) return args;
   // The command line also starts with Node's own options and the script path, so take only its tail.
   const rawArgs = readProc('cmdline')?.slice(-args.length);
-  if (rawArgs?.every((arg, i) => rawTextBytes(arg).toString() === args[i]) === true) return rawArgs;
+  if (rawArgs?.every((arg, i) => encodeRawText(arg).toString() === args[i]) === true)
+    return rawArgs;
   const position = args.findIndex((arg) => arg.includes(replacementChar)) + 1;
   throw new Error(
     `argument ${position} contains either invalid UTF-8 or the character U+FFFD, which cannot ` +
@@ -31,7 +32,7 @@ export function ownWords(
  * Returns this process's initial environment as raw text. Values whose bytes cannot be recovered
  * keep their U+FFFD.
  */
-export function ownVariables(
+export function readRawEnv(
   variables = process.env,
   readProc = readProcEntries,
 ): Readonly<Record<string, string | undefined>> {
@@ -49,7 +50,7 @@ export function ownVariables(
 function readProcEntries(file: 'cmdline' | 'environ'): readonly string[] | undefined {
   try {
     // Each entry is NUL-terminated.
-    return rawText(readFileSync(`/proc/self/${file}`))
+    return decodeRawText(readFileSync(`/proc/self/${file}`))
       .split('\0')
       .slice(0, -1);
   } catch {
@@ -61,7 +62,7 @@ function readProcEntries(file: 'cmdline' | 'environ'): readonly string[] | undef
  * Converts a command line of raw text into one that Node can spawn. If it contains bytes that Node
  * cannot pass on, a shell is used to produce them.
  */
-export function startableWords(args: readonly string[]): readonly string[] {
+export function toSpawnableArgs(args: readonly string[]): readonly string[] {
   if (!args.some(hasRawBytes)) return args;
   const line = args.map(toShellExpression).join(' ');
   const chunks = line.match(new RegExp(`[^]{1,${argLengthMax}}`, 'g')) ?? [];
@@ -70,7 +71,7 @@ export function startableWords(args: readonly string[]): readonly string[] {
 
 function toShellExpression(arg: string): string {
   // Command substitution strips trailing newlines, so they are appended separately.
-  const bytes = rawTextBytes(arg).toString('latin1');
+  const bytes = encodeRawText(arg).toString('latin1');
   const text = bytes.replace(/\n+$/, '');
   const escaped = text.replace(/[^\w ./:,=@+]/g, (byte) => {
     return `\\${byte.charCodeAt(0).toString(8).padStart(3, '0')}`;

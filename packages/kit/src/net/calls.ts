@@ -18,7 +18,7 @@ import type { Remedy } from '../errors/remedies.js';
  * Large enough for a code update, which arrives as one line. The server closes the connection if a
  * call is longer.
  */
-export const callMax = 4 * 1024 * 1024;
+export const callLengthMax = 4 * 1024 * 1024;
 /**
  * Far larger than any response. A caller that leaves more than this unread must have been
  * suspended, and is disconnected.
@@ -39,21 +39,21 @@ type ErrorPayload = {
   readonly details: Readonly<Record<string, unknown>>;
 };
 
-export type AnswerLine =
+export type ResponseLine =
   | { readonly kind: 'event'; readonly event: unknown }
   | { readonly kind: 'result'; readonly result: unknown }
   | ({ readonly kind: 'error' } & ErrorPayload);
 
 /** Converts calls and response lines to and from JSON. */
-export type CallForm = {
+export type CallCodec = {
   writeCall(call: Call): unknown;
   /** Returns undefined if `json` is not a call. */
   readCall(json: unknown): Call | undefined;
-  writeLine(line: AnswerLine): unknown;
-  readLine(json: unknown): AnswerLine;
+  writeLine(line: ResponseLine): unknown;
+  readLine(json: unknown): ResponseLine;
 };
 
-const defaultCodec: CallForm = {
+const defaultCodec: CallCodec = {
   writeCall: (call) => call,
   readCall(json) {
     const { method, params, secret } = json as Partial<Call>;
@@ -61,7 +61,7 @@ const defaultCodec: CallForm = {
     return { method, params: params ?? {}, ...(secret === undefined ? {} : { secret }) };
   },
   writeLine: (line) => line,
-  readLine: (json) => json as AnswerLine,
+  readLine: (json) => json as ResponseLine,
 };
 
 export type CallContext = {
@@ -83,7 +83,7 @@ export type CallServer = {
 type ServeOptions = {
   /** A caller that does not know the secret receives nothing except the server's proof. */
   readonly secret?: string;
-  readonly form?: CallForm;
+  readonly form?: CallCodec;
 };
 
 /** Serves calls on the socket at `path`. Rejects with EADDRINUSE if another program is listening on it. */
@@ -124,7 +124,7 @@ export async function serveCalls(
 function serveConnection(socket: Socket, handler: CallHandler, options: ServeOptions): void {
   const { secret, form: codec = defaultCodec } = options;
   const disconnect = new AbortController();
-  const write = (line: AnswerLine): boolean => {
+  const write = (line: ResponseLine): boolean => {
     if (!socket.destroyed) socket.write(`${JSON.stringify(codec.writeLine(line))}\n`);
     if (socket.writableLength > responseLengthMax) socket.destroy();
     return !socket.writableNeedDrain;
@@ -157,7 +157,7 @@ function serveConnection(socket: Socket, handler: CallHandler, options: ServeOpt
     abortCall();
     if (!hasCall) socket.destroy();
   });
-  readLines(socket, callMax, (text) => {
+  readLines(socket, callLengthMax, (text) => {
     const challenge = isProven || hasCall ? undefined : parseChallenge(text);
     if (secret !== undefined && challenge !== undefined) {
       isProven = true;
@@ -183,7 +183,7 @@ function computeProof(secret: string, challenge: string): string {
   return createHmac('sha256', secret).update(challenge).digest('hex');
 }
 
-function parseCall(text: string, codec: CallForm): Call | undefined {
+function parseCall(text: string, codec: CallCodec): Call | undefined {
   try {
     return codec.readCall(JSON.parse(text));
   } catch {
@@ -226,7 +226,7 @@ type ProofOptions = { readonly secret: () => string; readonly withinMs: number }
 type SendOptions = {
   readonly onEvent?: (event: unknown) => void;
   readonly signal?: AbortSignal | undefined;
-  readonly form?: CallForm;
+  readonly form?: CallCodec;
   readonly proof?: ProofOptions;
 };
 
@@ -257,20 +257,20 @@ export function sendCall(
       }
     };
     const handshake = proof === undefined ? undefined : new Handshake(socket, proof);
-    socket.on('connect', () => (handshake === undefined ? send() : handshake.challenge()));
+    socket.on('connect', () => (handshake === undefined ? send() : handshake.sendChallenge()));
     socket.on('error', (error) => {
       const isConnectionLost = ['ECONNRESET', 'EPIPE'].includes(systemErrorCode(error) ?? '');
-      reject(isConnectionLost && handshake?.isOver === false ? new UnprovenError() : error);
+      reject(isConnectionLost && handshake?.isVerified === false ? new UnprovenError() : error);
     });
     socket.on('close', () => {
       socketPath.release();
       signal?.removeEventListener('abort', cancel);
-      if (handshake?.isOver === false) reject(new UnprovenError());
+      if (handshake?.isVerified === false) reject(new UnprovenError());
       reject(new CodedError('ECONNRESET', 'the connection was closed before the response arrived'));
     });
     readLines(socket, responseLengthMax, (text) => {
-      if (handshake?.isOver === false) {
-        if (handshake.isEndedBy(text)) send();
+      if (handshake?.isVerified === false) {
+        if (handshake.verifyProof(text)) send();
         return;
       }
       const line = codec.readLine(JSON.parse(text));
@@ -290,7 +290,7 @@ export function sendCall(
  * knows the secret.
  */
 class Handshake {
-  isOver = false;
+  isVerified = false;
   readonly #socket: Socket;
   readonly #proof: ProofOptions;
   readonly #challenge = randomBytes(32).toString('hex');
@@ -300,24 +300,24 @@ class Handshake {
     this.#proof = proof;
   }
 
-  challenge(): void {
+  sendChallenge(): void {
     this.#socket.write(`${JSON.stringify({ challenge: this.#challenge })}\n`);
     this.#socket.setTimeout(this.#proof.withinMs, () => {
-      if (!this.isOver) this.#socket.destroy();
+      if (!this.isVerified) this.#socket.destroy();
     });
   }
 
-  isEndedBy(line: string): boolean {
+  verifyProof(line: string): boolean {
     try {
       const expected = JSON.stringify({
         proof: computeProof(this.#proof.secret(), this.#challenge),
       });
-      this.isOver = line === expected;
-      if (!this.isOver) this.#socket.destroy();
+      this.isVerified = line === expected;
+      if (!this.isVerified) this.#socket.destroy();
     } catch (error) {
       this.#socket.destroy(error as Error);
     }
-    return this.isOver;
+    return this.isVerified;
   }
 }
 

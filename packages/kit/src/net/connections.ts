@@ -4,12 +4,12 @@
 // cannot lock others out.
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
-import { networkOf } from './hosts.js';
+import { clientNetworkKey } from './hosts.js';
 
 /** File descriptors reserved for files and peers. Clients may use the rest (etcd 2.3, etcdmain/etcd.go). */
-export const ownDescriptors = 150;
+export const reservedDescriptors = 150;
 
-export class Connections {
+export class ConnectionTracker {
   readonly #connectionsMax: number;
   readonly #connectionsPerAddressMax: number;
   /**
@@ -37,7 +37,7 @@ export class Connections {
   }
 
   add(socket: Socket): void {
-    const address = networkOf(socket.remoteAddress);
+    const address = clientNetworkKey(socket.remoteAddress);
     const count = (this.#countsByAddress.get(address) ?? 0) + 1;
     if (this.#connectionsPerAddressMax > 0 && count > this.#connectionsPerAddressMax) {
       socket.destroy();

@@ -12,13 +12,13 @@ import type { SecureContext } from 'node:tls';
 export const dialVariable = 'CORRAL_DIAL';
 
 /** The source number S of programs on the host that run outside any node. */
-export const clientNumber = 250;
+export const externalClientNumber = 250;
 
 /** Maps a host name or address to the one that is actually dialed. */
 export type DialMap = (host: string) => string;
 
 /** How a process dials others: the address mapping and the TLS settings. */
-export type Dialling = {
+export type DialOptions = {
   readonly dialMap: DialMap;
   /** For https. Returns the current trusted CAs and client certificate. Defaults to Node's built-in trust store. */
   readonly secureContext?: (() => SecureContext) | undefined;
@@ -27,7 +27,7 @@ export type Dialling = {
 };
 
 /** Returns this node's address for a value of CORRAL_DIAL, or undefined if the value is missing or malformed. */
-export function homeFrom(value: string | undefined): string | undefined {
+export function parseNodeAddress(value: string | undefined): string | undefined {
   const [cluster, node] = parseDialValue(value) ?? [];
   return cluster === undefined ? undefined : `127.${cluster}.0.${node}`;
 }
@@ -35,16 +35,16 @@ export function homeFrom(value: string | undefined): string | undefined {
 const wildcardAndLoopbackHosts = ['0.0.0.0', '::', '127.0.0.1', '::1', 'localhost'];
 
 /** On a node that has its own `nodeAddress`, maps wildcard and loopback hosts to that address. */
-export function hostHere(host: string, nodeAddress: string | undefined): string {
+export function resolveLocalHost(host: string, nodeAddress: string | undefined): string {
   return nodeAddress !== undefined && wildcardAndLoopbackHosts.includes(host) ? nodeAddress : host;
 }
 
 /** Creates the dial map for a value of CORRAL_DIAL. A missing or malformed value leaves addresses unchanged. */
-export function dialMapFrom(value: string | undefined): DialMap {
+export function createDialMap(value: string | undefined): DialMap {
   const numbers = parseDialValue(value);
   if (numbers === undefined) return (host) => host;
   const [cluster, source] = numbers;
-  const prefixes = [0, clientNumber].map((number) => `127.${cluster}.${number}.`);
+  const prefixes = [0, externalClientNumber].map((number) => `127.${cluster}.${number}.`);
   return (host) => {
     const prefix = prefixes.find((candidate) => host.startsWith(candidate));
     if (prefix === undefined) return host;

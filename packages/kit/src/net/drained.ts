@@ -2,7 +2,7 @@
 import type { Writable } from 'node:stream';
 
 /** Resolves when the stream drains or closes. Removes its listeners afterwards. */
-export function drained(stream: Writable): Promise<void> {
+export function waitForDrain(stream: Writable): Promise<void> {
   return new Promise((resolve) => {
     const done = (): void => {
       stream.off('drain', done);

@@ -18,17 +18,17 @@ const throwNoCompiler = (): never => {
  * A value for Fastify's `schemaController` option that avoids loading its schema compilers. They
  * take longer to load than Fastify itself, and none of our routes has a schema.
  */
-export const schemaless = {
+export const noSchemaController = {
   compilersFactory: { buildValidator: throwNoCompiler, buildSerializer: throwNoCompiler },
 };
 
 /** Formats a host for a URL by putting an IPv6 address in brackets. */
-export function bracketed(host: string): string {
+export function bracketHost(host: string): string {
   return host.includes(':') ? `[${host}]` : host;
 }
 
 /** Removes the IPv6 brackets from a URL's `hostname`. */
-export function unbracketed(hostname: string): string {
+export function unbracketHost(hostname: string): string {
   return hostname.replace(/^\[|\]$/g, '');
 }
 
@@ -36,7 +36,7 @@ export function unbracketed(hostname: string): string {
  * Returns TLS options that verify the server's certificate against `host`, whichever address is
  * actually dialed. With `skipVerify`, any certificate is accepted.
  */
-export function serverIdentity(
+export function serverIdentityOptions(
   host: string,
   skipVerify = false,
 ): {
@@ -58,7 +58,7 @@ export function serverIdentity(
  * addresses, so all addresses that share their first four groups count as one client (RFC 4291,
  * 2.5.4).
  */
-export function networkOf(address = ''): string {
+export function clientNetworkKey(address = ''): string {
   if (!address.includes(':') || address.startsWith('::ffff:')) return address;
   const [leadingGroups = [], trailingGroups = []] = address
     .split('::')

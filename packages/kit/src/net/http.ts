@@ -15,7 +15,7 @@ import type { SecureContext } from 'node:tls';
 import { TooLargeError } from '../files/limited.js';
 import { withoutPassword } from '../text/words.js';
 import type { DialMap } from './dial.js';
-import { serverIdentity, unbracketed } from './hosts.js';
+import { serverIdentityOptions, unbracketHost } from './hosts.js';
 
 export type HttpOptions = {
   readonly dialMap: DialMap;
@@ -37,7 +37,7 @@ export type HttpRequest = {
   readonly bytesMax: number;
 };
 
-export type HttpAnswer = {
+export type HttpResponse = {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
   readonly body: Buffer;
@@ -69,10 +69,10 @@ const secureContexts = new WeakMap<() => readonly string[], SecureContext>();
 const redirectsMax = 10;
 
 /** Sends a request and follows redirects. Rejects with the system error or the abort reason. */
-export async function httpExchange(
+export async function sendHttpRequest(
   httpOptions: HttpOptions,
   request: HttpRequest,
-): Promise<HttpAnswer> {
+): Promise<HttpResponse> {
   const options = await loadHttpContext(httpOptions);
   let { url } = request;
   for (let hop = 0; hop <= redirectsMax; hop += 1) {
@@ -102,7 +102,7 @@ function resolveRedirect(location: string, from: string, options: HttpOptions): 
  */
 export function isAllowedRedirect(from: URL, to: URL): boolean {
   const isHttp = to.protocol === 'http:' || to.protocol === 'https:';
-  return isHttp && (to.hostname === from.hostname || !isLinkLocal(unbracketed(to.hostname)));
+  return isHttp && (to.hostname === from.hostname || !isLinkLocal(unbracketHost(to.hostname)));
 }
 
 function forbiddenRedirectError(target: string, { words: labels }: HttpOptions): Error {
@@ -157,11 +157,11 @@ async function openRequest(
   const proxyText = options.proxyFor(target);
   const proxy = proxyText === undefined ? undefined : parseProxy(proxyText, options);
   const dialTarget = (url: URL): { host: string; port: number } => ({
-    host: options.dialMap(unbracketed(url.hostname)),
+    host: options.dialMap(unbracketHost(url.hostname)),
     port: Number(url.port === '' ? (url.protocol === 'https:' ? 443 : 80) : url.port),
   });
   if (isHttps) {
-    const identity = serverIdentity(unbracketed(target.hostname));
+    const identity = serverIdentityOptions(unbracketHost(target.hostname));
     const tls = { secureContext: getSecureContext(options), ...identity };
     if (proxy === undefined) {
       return send(httpsRequest({ ...base, ...dialTarget(target), ...tls, path }), body);
@@ -180,7 +180,7 @@ async function openRequest(
   if (proxy !== undefined) {
     Object.assign(headers, proxy.headers);
     const proxyOptions = { ...base, ...dialTarget(proxy.url), path: target.href };
-    const response = await send(proxy.ask(proxyOptions), body);
+    const response = await send(proxy.sendRequest(proxyOptions), body);
     if (response.statusCode === 407) throw proxyError(response, target.host, options);
     return response;
   }
@@ -208,7 +208,7 @@ function openTunnel(
   options: HttpOptions,
 ): Promise<Socket> {
   const authority = `${target.hostname}:${target.port === '' ? '443' : target.port}`;
-  const { host, port, ask: sendRequest, headers } = proxy;
+  const { host, port, sendRequest, headers } = proxy;
   return new Promise((resolve, reject) => {
     const request = sendRequest({
       host,
@@ -250,7 +250,7 @@ function proxyError(
 type Proxy = {
   readonly url: URL;
   readonly headers: Readonly<Record<string, string>>;
-  readonly ask: (options: RequestOptions) => ClientRequest;
+  readonly sendRequest: (options: RequestOptions) => ClientRequest;
 };
 
 /** Returns the Basic authorization header for a URL's credentials, or undefined if it has none. */
@@ -266,10 +266,14 @@ function parseProxy(text: string, options: HttpContext): Proxy {
   const authorization = basicAuthHeader(url);
   const headers: Record<string, string> =
     authorization === undefined ? {} : { 'Proxy-Authorization': authorization };
-  if (url.protocol === 'http:') return { url, headers, ask: httpRequest };
-  const identity = serverIdentity(unbracketed(url.hostname));
+  if (url.protocol === 'http:') return { url, headers, sendRequest: httpRequest };
+  const identity = serverIdentityOptions(unbracketHost(url.hostname));
   const tls = { secureContext: getSecureContext(options), ...identity };
-  return { url, headers, ask: (requestOptions) => httpsRequest({ ...requestOptions, ...tls }) };
+  return {
+    url,
+    headers,
+    sendRequest: (requestOptions) => httpsRequest({ ...requestOptions, ...tls }),
+  };
 }
 
 async function readBody(
@@ -289,3 +293,11 @@ async function readBody(
   }
   return Buffer.concat(chunks);
 }
+
+// Deprecated aliases for names that earlier releases exported.
+export {
+  /** @deprecated Use `sendHttpRequest`. */
+  sendHttpRequest as httpExchange,
+  /** @deprecated Use `HttpResponse`. */
+  type HttpResponse as HttpAnswer,
+};

@@ -14,7 +14,7 @@ export type ListenAddress = {
 const missingAddressCodes = new Set(['EADDRNOTAVAIL', 'EAFNOSUPPORT', 'EPROTONOSUPPORT']);
 
 /** Both addresses that `localhost` can resolve to. */
-export function localhostAt(port: number): readonly ListenAddress[] {
+export function localhostAddresses(port: number): readonly ListenAddress[] {
   return [
     { host: '127.0.0.1', port },
     { host: '::1', port, isOptional: true },

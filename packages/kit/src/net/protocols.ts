@@ -7,7 +7,7 @@ type Http1Handler = (socket: Socket) => void;
  * Serves an HTTP/2 connection from which `firstBytes` have been read. `toNodeServer` passes an
  * HTTP/1.1 connection to Node's server.
  */
-export type TakeHttp2 = (socket: Socket, firstBytes: Buffer, toNodeServer: Http1Handler) => void;
+export type Http2Handler = (socket: Socket, firstBytes: Buffer, toNodeServer: Http1Handler) => void;
 
 /** The start of the HTTP/2 connection preface. No HTTP/1.1 method starts with these bytes. */
 const http2Prefix = Buffer.from('PRI');
@@ -15,12 +15,12 @@ const http2Prefix = Buffer.from('PRI');
 const prefixTimeoutMs = 30_000;
 const noBytes = Buffer.alloc(0);
 
-export class Protocols {
+export class ProtocolDetector {
   readonly #idleMs: number;
   readonly #onHttp2: (socket: Socket) => void;
-  #http2Handler: TakeHttp2 | undefined;
+  #http2Handler: Http2Handler | undefined;
   /** HTTP/2 connections that arrived before a handler was set. */
-  #waiting: Parameters<TakeHttp2>[] = [];
+  #waiting: Parameters<Http2Handler>[] = [];
 
   /**
    * A connection that sends nothing for `idleMs` is closed, unless `idleMs` is 0. `onHttp2` is
@@ -32,7 +32,7 @@ export class Protocols {
   }
 
   /** Sets the handler for HTTP/2 connections, and passes it those that were waiting. */
-  serve(handler: TakeHttp2): void {
+  serve(handler: Http2Handler): void {
     this.#http2Handler = handler;
     for (const [socket, ...rest] of this.#waiting.splice(0)) {
       if (!socket.destroyed) handler(socket, ...rest);
@@ -56,7 +56,7 @@ export class Protocols {
     });
   }
 
-  #dispatchHttp2(...connection: Parameters<TakeHttp2>): void {
+  #dispatchHttp2(...connection: Parameters<Http2Handler>): void {
     const [socket] = connection;
     this.#onHttp2(socket);
     if (this.#http2Handler !== undefined) {

@@ -18,7 +18,7 @@ const nonAsciiPattern = /[\x80-\xff]/g;
 const noBytes = Buffer.alloc(0);
 
 /** Percent-encodes the non-ASCII characters of `text`, in which each character stands for one byte. */
-export function encodeRaw(text: string): string {
+export function percentEncodeNonAscii(text: string): string {
   return text.replace(
     nonAsciiPattern,
     (byte) => `%${byte.charCodeAt(0).toString(16).toUpperCase()}`,
@@ -31,7 +31,7 @@ export function encodeRaw(text: string): string {
  * event that announces a connection that is ready for HTTP. The event's first listener attaches the
  * parser.
  */
-export function takeRawLines(server: Server): 'connection' | 'secureConnection' {
+export function acceptRawRequestLines(server: Server): 'connection' | 'secureConnection' {
   const event = 'setSecureContext' in server ? 'secureConnection' : 'connection';
   const toNodeServer = server.listeners(event)[0] as (socket: Socket) => void;
   let latestRequest: IncomingMessage | undefined;
@@ -48,7 +48,7 @@ export function takeRawLines(server: Server): 'connection' | 'secureConnection' 
       return latestRequest;
     });
     socket.off('data', onData);
-    socket.on('data', (bytes: Buffer) => encoder.take(bytes));
+    socket.on('data', (bytes: Buffer) => encoder.write(bytes));
   });
   return event;
 }
@@ -72,7 +72,7 @@ class RequestLineEncoder {
     this.#parse = parse;
   }
 
-  take(bytes: Buffer): void {
+  write(bytes: Buffer): void {
     let rest = bytes;
     while (rest.length > 0 && !this.#socket.destroyed) {
       if (this.#socket.isPaused()) {
@@ -157,7 +157,7 @@ class RequestLineEncoder {
     const line = end < 0 ? chunk : chunk.subarray(0, end);
     this.#isInRequestLine = end < 0;
     if (isAscii(line)) return chunk;
-    const encoded = Buffer.from(encodeRaw(line.toString('latin1')), 'latin1');
+    const encoded = Buffer.from(percentEncodeNonAscii(line.toString('latin1')), 'latin1');
     return Buffer.concat([encoded, chunk.subarray(line.length)]);
   }
 }

@@ -8,7 +8,7 @@ import type { Socket } from 'node:net';
 const switchingProtocols = 101;
 
 /** Whether a request is a WebSocket handshake (RFC 6455, 4.2.1). */
-export function asksForWebSocket({ headers }: Pick<IncomingMessage, 'headers'>): boolean {
+export function isWebSocketRequest({ headers }: Pick<IncomingMessage, 'headers'>): boolean {
   const hasToken = (list: string | undefined, token: string): boolean =>
     list?.split(',').some((item) => item.trim().toLowerCase() === token) === true;
   return hasToken(headers.connection, 'upgrade') && hasToken(headers.upgrade, 'websocket');
@@ -19,7 +19,7 @@ export function asksForWebSocket({ headers }: Pick<IncomingMessage, 'headers'>):
  * only to new 'data' listeners. The server regards the response as pending until the connection
  * closes. If `headers` is given, first sends a 101 response with exactly those headers.
  */
-export function takeConnection(
+export function hijackConnection(
   { socket }: IncomingMessage,
   response: ServerResponse,
   headers?: Readonly<Record<string, string>>,

@@ -2,9 +2,9 @@
 // name that it controls at this machine (DNS rebinding), so by default only names that cannot be
 // rebound are served (RFC 6454; RFC 6761, 6.3).
 import { isIP } from 'node:net';
-import { unbracketed } from './hosts.js';
+import { unbracketHost } from './hosts.js';
 
-export type Visit = {
+export type OriginHeaders = {
   readonly host?: string | undefined;
   readonly origin?: string | undefined;
 };
@@ -16,14 +16,14 @@ const defaultAllowHostHint = (name: string): string => `start it with --allow-ho
  * additional host names to accept, and `formatHint` says what to do about a name that is not
  * accepted.
  */
-export function refusalOfVisit(
-  { host, origin }: Visit,
+export function checkHostAndOrigin(
+  { host, origin }: OriginHeaders,
   allowedHosts: readonly string[],
   formatHint: (name: string) => string = defaultAllowHostHint,
 ): string | undefined {
   const requestedUrl = parseUrl(`http://${host ?? ''}`);
   if (requestedUrl === undefined) return 'the request has no valid Host header';
-  const name = unbracketed(requestedUrl.hostname);
+  const name = unbracketHost(requestedUrl.hostname);
   const isAlwaysAllowed = isIP(name) !== 0 || /(^|\.)localhost$/.test(name);
   if (!isAlwaysAllowed && !allowedHosts.some((allowed) => allowed.toLowerCase() === name)) {
     return `the host name ${name} is not allowed by this server: ${formatHint(name)}`;

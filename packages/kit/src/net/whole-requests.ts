@@ -4,10 +4,10 @@
 // fast path never rejects a request and never guesses.
 import type { IncomingHttpHeaders, Server } from 'node:http';
 import type { Socket } from 'node:net';
-import { encodeRaw, takeRawLines } from './raw-lines.js';
+import { percentEncodeNonAscii, acceptRawRequestLines } from './raw-lines.js';
 
 /** A complete /v2/keys request, as it was received. */
-export type WholeRequest = {
+export type FastPathRequest = {
   readonly method: 'GET' | 'PUT' | 'POST' | 'DELETE';
   readonly url: string;
   /** Shared by all requests that have identical headers. */
@@ -33,14 +33,14 @@ const headerLinePattern =
   /^(host|user-agent|accept|accept-encoding|accept-language|content-type|content-length|connection|authorization|via|x-[a-z-]+): ?([!-~](?:[ -~]*[!-~])?)$/i;
 const noBody = Buffer.alloc(0);
 
-export class WholeRequests {
+export class FastPathParser {
   readonly #headCache = new Map<string, Head | undefined>();
 
   /**
    * Parses the request at the start of `bytes`, if it is complete and eligible for the fast path.
    * More requests may follow it.
    */
-  read(bytes: Buffer, socket: Socket): WholeRequest | undefined {
+  read(bytes: Buffer, socket: Socket): FastPathRequest | undefined {
     const end = bytes.indexOf(headEnd);
     if (end < 0 || end > headBytesMax) return undefined;
     const text = bytes.toString('latin1', 0, end);
@@ -54,8 +54,8 @@ export class WholeRequests {
     const length = bodyStart + head.bodyBytes;
     if (bytes.length < length || (method === 'GET' && head.bodyBytes > 0)) return undefined;
     return {
-      method: method as WholeRequest['method'],
-      url: encodeRaw(url),
+      method: method as FastPathRequest['method'],
+      url: percentEncodeNonAscii(url),
       headers: head.headers,
       body: head.bodyBytes === 0 ? noBody : bytes.subarray(bodyStart, length),
       length,
@@ -78,11 +78,11 @@ export class WholeRequests {
  * if there is one. `toNodeServer` passes the connection on to the server, which then accepts
  * non-ASCII bytes in request lines just as the fast path does.
  */
-export function inFrontOfNode(
+export function interceptConnections(
   server: Server,
   onConnection: (socket: Socket, toNodeServer: (socket: Socket) => void) => void,
 ): void {
-  const event = takeRawLines(server);
+  const event = acceptRawRequestLines(server);
   const toNodeServer = server.listeners(event)[0] as (socket: Socket) => void;
   server.off(event, toNodeServer);
   server.prependListener(event, (socket: Socket) => {
@@ -94,7 +94,7 @@ export function inFrontOfNode(
  * Passes a connection to Node's server, together with `bytes` that were already read from it. The
  * previous reader must have removed its listeners.
  */
-export function giveToNode(
+export function passToNodeServer(
   socket: Socket,
   bytes: Buffer,
   toNodeServer: (socket: Socket) => void,

@@ -23,7 +23,7 @@ export interface Clock {
 }
 
 /** Implements `Clock.every` with `setTimer`. The next timer is set before the callback runs. */
-export function everyWith(
+export function everyUsingTimer(
   clock: Pick<Clock, 'setTimer'>,
   periodMs: number,
   callback: () => void,
@@ -86,7 +86,7 @@ export const systemClock: Clock = {
     return { cancel: () => clearInterval(handle) };
   },
   sleep(delayMs, options = {}) {
-    return sleepWith(systemClock, delayMs, options.signal);
+    return sleepUsingTimer(systemClock, delayMs, options.signal);
   },
 };
 
@@ -99,7 +99,11 @@ export function uptimeMs(): number {
 }
 
 /** Implements `Clock.sleep` with `setTimer`. */
-export function sleepWith(clock: Clock, delayMs: number, signal?: AbortSignal): Promise<void> {
+export function sleepUsingTimer(
+  clock: Clock,
+  delayMs: number,
+  signal?: AbortSignal,
+): Promise<void> {
   return new Promise((resolve, reject) => {
     if (signal?.aborted === true) {
       reject(abortReason(signal));

@@ -4,13 +4,13 @@ import { request } from 'node:http';
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
 
-export type Answer = {
+export type RawResponse = {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
   readonly body: string;
 };
 
-export async function ask(
+export async function rawFetch(
   url: string,
   options: {
     readonly method?: string;
@@ -21,7 +21,7 @@ export async function ask(
     readonly socketPath?: string;
     readonly body?: string | Buffer;
   } = {},
-): Promise<Answer> {
+): Promise<RawResponse> {
   const { method = 'GET', headers = {}, body, ...requestOptions } = options;
   const clientRequest = request(url, { method, headers, agent: false, ...requestOptions });
   clientRequest.end(body);

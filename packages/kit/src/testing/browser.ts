@@ -1,7 +1,7 @@
 // Locates Debian's Chromium for browser tests, which launch it with playwright-core.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { tellNotTested } from './not-tested.js';
+import { reportNotTested } from './not-tested.js';
 
 /** The headless shell is preferred because it uses less than half the CPU time. */
 const chromiumPaths = ['/usr/bin/chromium-headless-shell', '/usr/bin/chromium'];
@@ -25,6 +25,6 @@ export const browserOptions = {
 export function hasBrowserFor(page: string): boolean {
   const isInstalled = chromiumPath !== undefined;
   if (!isInstalled)
-    tellNotTested(`${page} is not tested here: apt-get install chromium-headless-shell`);
+    reportNotTested(`${page} is not tested here: apt-get install chromium-headless-shell`);
   return isInstalled;
 }

@@ -3,7 +3,7 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 
-export const opensslFound = detectOpenssl();
+export const hasOpenssl = detectOpenssl();
 
 function detectOpenssl(): boolean {
   if (spawnSync('openssl', ['version']).status === 0) return true;
@@ -11,14 +11,14 @@ function detectOpenssl(): boolean {
   return false;
 }
 
-export type Pair = { readonly cert: string; readonly key: string };
+export type CertFiles = { readonly cert: string; readonly key: string };
 
-export type Authority = Pair & {
+export type TestAuthority = CertFiles & {
   /** Issues a certificate signed by this CA. The same name and options return the same files. */
-  issue(name: string, options?: Wanted): Pair;
+  issue(name: string, options?: IssueOptions): CertFiles;
 };
 
-export type Wanted = {
+export type IssueOptions = {
   /** The subjectAltName in openssl's syntax, or '' for none. */
   readonly san?: string;
   /** extendedKeyUsage. */
@@ -33,7 +33,7 @@ export type Wanted = {
 const newKeyArgs = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes'];
 
 /** Creates a CA that is self-signed with `digest`. Its files are `name`.crt and `name`.key. */
-export function makeAuthority(dir: string, name = 'ca', digest = 'sha256'): Authority {
+export function createTestAuthority(dir: string, name = 'ca', digest = 'sha256'): TestAuthority {
   const path = (file: string): string => join(dir, file);
   const cert = path(`${name}.crt`);
   const key = path(`${name}.key`);

@@ -16,7 +16,7 @@ function getPortBlock(): Promise<number> {
 }
 
 /** Returns a number from 0 to 99 that no other test process on this machine has, for building addresses. */
-export async function ownNumber(): Promise<number> {
+export async function uniqueProcessNumber(): Promise<number> {
   return ((await getPortBlock()) - firstPort) / (blockPortsMax + 1);
 }
 

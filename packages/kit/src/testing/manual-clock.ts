@@ -1,8 +1,12 @@
 // A fake clock that moves only when a test advances it.
-import { everyWith, sleepWith } from '../seams/clock.js';
+import { everyUsingTimer, sleepUsingTimer } from '../seams/clock.js';
 import type { Clock, Timer } from '../seams/clock.js';
 
-type PendingTimer = { readonly at: number; readonly order: number; readonly run: () => void };
+type PendingTimer = {
+  readonly dueAt: number;
+  readonly sequence: number;
+  readonly callback: () => void;
+};
 
 export class ManualClock implements Clock {
   #now = 0;
@@ -29,20 +33,20 @@ export class ManualClock implements Clock {
 
   setTimer(delayMs: number, callback: () => void): Timer {
     const timer = {
-      at: this.#now + Math.max(0, delayMs),
-      order: this.#nextSequence++,
-      run: callback,
+      dueAt: this.#now + Math.max(0, delayMs),
+      sequence: this.#nextSequence++,
+      callback,
     };
     this.#pending.add(timer);
     return { cancel: () => void this.#pending.delete(timer) };
   }
 
   every(periodMs: number, callback: () => void): Timer {
-    return everyWith(this, periodMs, callback);
+    return everyUsingTimer(this, periodMs, callback);
   }
 
   sleep(delayMs: number, options: { signal?: AbortSignal | undefined } = {}): Promise<void> {
-    return sleepWith(this, delayMs, options.signal);
+    return sleepUsingTimer(this, delayMs, options.signal);
   }
 
   /** The number of timers that have not fired yet. */
@@ -56,12 +60,12 @@ export class ManualClock implements Clock {
     await settle();
     for (;;) {
       const due = [...this.#pending]
-        .filter((timer) => timer.at <= end)
-        .sort((a, b) => a.at - b.at || a.order - b.order)[0];
+        .filter((timer) => timer.dueAt <= end)
+        .sort((a, b) => a.dueAt - b.dueAt || a.sequence - b.sequence)[0];
       if (due === undefined) break;
       this.#pending.delete(due);
-      this.#now = due.at;
-      due.run();
+      this.#now = due.dueAt;
+      due.callback();
       await settle();
     }
     this.#now = end;

@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { delimiter, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
-import { tellNotTested } from './not-tested.js';
+import { reportNotTested } from './not-tested.js';
 
 type Variables = Readonly<Record<string, string | undefined>>;
 
@@ -18,10 +18,10 @@ export type Ginkgo = {
  * Returns the environment variables that select this Go. If it is missing, reports that `subject`
  * is not tested and returns undefined.
  */
-export function newerGoFor(subject: string): Variables | undefined {
+export function findNewerGo(subject: string): Variables | undefined {
   const root = process.env['CORRAL_TEST_GO'] ?? '';
   if (root === '' || !existsSync(join(root, 'usr/bin/go'))) {
-    tellNotTested(
+    reportNotTested(
       `${subject} is not tested: run tools/newer-go.sh DIRECTORY, and set CORRAL_TEST_GO to that directory`,
     );
     return undefined;
@@ -35,8 +35,8 @@ export function newerGoFor(subject: string): Variables | undefined {
 }
 
 /** Returns Ginkgo. If it is missing, reports that it is not tested and returns undefined. */
-export function ginkgoHere(): Ginkgo | undefined {
-  const go = newerGoFor('Ginkgo');
+export function findGinkgo(): Ginkgo | undefined {
+  const go = findNewerGo('Ginkgo');
   if (go === undefined) return undefined;
   const libraries = resolve(process.env['CORRAL_TEST_GO'] ?? '', 'usr/share/gocode');
   const env = { ...go, GO111MODULE: 'off', GOPATH: libraries };

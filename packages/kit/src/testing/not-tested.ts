@@ -8,7 +8,7 @@ import { join } from 'node:path';
  * Reports a skipped feature at the end of the run if tools/closing-line-reporter.js is collecting
  * the lines, and immediately otherwise.
  */
-export function tellNotTested(line: string): void {
+export function reportNotTested(line: string): void {
   const dir = process.env['CORRAL_NOT_TESTED'];
   if (dir === undefined) {
     process.stderr.write(`${line}\n`);

@@ -13,7 +13,7 @@ export type RealEtcd = {
 };
 
 /** Returns the real etcds on `path`, newest first. */
-export function realEtcds(path: string): readonly RealEtcd[] {
+export function findRealEtcds(path: string): readonly RealEtcd[] {
   return path
     .split(delimiter)
     .filter((dir) => basename(dir) !== etcdShimDirectory)
@@ -28,8 +28,8 @@ export function realEtcds(path: string): readonly RealEtcd[] {
 }
 
 /** Throws a user-facing error if there is no real etcd on `path`. */
-export function newestEtcd(path: string | undefined): RealEtcd {
-  const [newest] = realEtcds(path ?? '');
+export function findNewestEtcd(path: string | undefined): RealEtcd {
+  const [newest] = findRealEtcds(path ?? '');
   if (newest === undefined) throw new Error('there is no real etcd on PATH');
   return newest;
 }

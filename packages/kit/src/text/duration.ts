@@ -13,7 +13,7 @@ export function parseDuration(text: string): number | undefined {
 }
 
 /** Throws RangeError if `duration` is a string that is not a valid duration. */
-export function milliseconds(duration: Duration): number {
+export function toMilliseconds(duration: Duration): number {
   const value = typeof duration === 'number' ? duration : parseDuration(duration);
   if (value !== undefined) return value;
   throw new RangeError(`"${duration}" is not a duration: use a value such as 250ms, 5s or 2m`);

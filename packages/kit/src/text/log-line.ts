@@ -3,7 +3,7 @@
 import { escapeControls } from './words.js';
 
 /** The parts of a log line, with control characters escaped. */
-export type LineParts = {
+export type LogLineParts = {
   /** The time of day in UTC: `15:01:39.725`. */
   readonly clock: string;
   /** `info`, `warn` or `error`. etcd also has `fatal`. */
@@ -17,8 +17,8 @@ export type LineParts = {
  * Formats a line as "15:01:39.725 lost leader term=4 leader=n3 (63a079a38431d44c)". Lines of other
  * programs are returned unchanged.
  */
-export function readableLine(text: string): string {
-  const parts = lineParts(text);
+export function formatLogLine(text: string): string {
+  const parts = splitLogLine(text);
   if (parts === undefined) return text;
   const { clock, level, message, facts: fields } = parts;
   const levelPrefix = level === 'info' ? '' : `${level.toUpperCase()} `;
@@ -26,7 +26,7 @@ export function readableLine(text: string): string {
 }
 
 /** Returns undefined for lines of other programs. */
-export function lineParts(text: string): LineParts | undefined {
+export function splitLogLine(text: string): LogLineParts | undefined {
   const record = parseRecord(text);
   if (record === undefined) return undefined;
   const { time, level, msg, ...fields } = record;

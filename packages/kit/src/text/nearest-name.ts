@@ -7,7 +7,7 @@ export function nearestName(input: string, names: readonly string[]): string | u
   for (const name of names) {
     // The distance is at least the difference in length.
     if (Math.abs(name.length - input.length) > bestDistance) continue;
-    const distance = typingMistakes(input, name);
+    const distance = editDistance(input, name);
     if (distance < bestDistance || (distance === bestDistance && best === undefined)) {
       best = name;
       bestDistance = distance;
@@ -17,7 +17,7 @@ export function nearestName(input: string, names: readonly string[]): string | u
 }
 
 /** Counts insertions, deletions, substitutions and transpositions of adjacent characters (Damerau). */
-export function typingMistakes(a: string, b: string): number {
+export function editDistance(a: string, b: string): number {
   let previousRow: number[] = [];
   let row = Array.from({ length: b.length + 1 }, (_, i) => i);
   for (let i = 0; i < a.length; i += 1) {

@@ -8,7 +8,7 @@ const rawBase = 0xdc00;
 
 // Both directions are plain loops: binary data alternates between text and raw bytes every few bytes, and a string
 // or Buffer for each run would take seconds per MiB.
-export function rawText(bytes: Uint8Array): string {
+export function decodeRawText(bytes: Uint8Array): string {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   if (isUtf8(buffer)) return buffer.toString();
   const units = Buffer.allocUnsafe(buffer.length * 2);
@@ -24,7 +24,7 @@ export function rawText(bytes: Uint8Array): string {
 }
 
 /** The inverse of `decodeRawText`. Ordinary text is encoded as UTF-8. */
-export function rawTextBytes(text: string): Buffer {
+export function encodeRawText(text: string): Buffer {
   if (!hasRawBytes(text)) return Buffer.from(text);
   const bytes = Buffer.allocUnsafe(Buffer.byteLength(text));
   let end = 0;
@@ -66,7 +66,7 @@ export function hasRawBytes(text: string): boolean {
 }
 
 /** Like `encodeURIComponent`, but also encodes raw bytes, for example as `%ff`. */
-export function percentEncoded(text: string): string {
+export function percentEncodeRawText(text: string): string {
   if (!hasRawBytes(text)) return encodeURIComponent(text);
   const toHex = (part: string): string => Buffer.from(part, 'latin1').toString('hex');
   return text

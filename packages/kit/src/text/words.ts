@@ -19,23 +19,26 @@ export function withoutPassword(url: string): string {
 }
 
 /** Quotes text for a shell, unless it is already a single safe word. */
-export function shellWord(text: string): string {
+export function shellQuote(text: string): string {
   return /^[\w.,:/@%+=-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
 }
 
 /** Quotes text as one word of a unit file, where `%` starts a specifier (systemd.unit(5), systemd.syntax(7)). */
-export function quotedWord(text: string): string {
+export function quoteUnitFileWord(text: string): string {
   const escaped = text.replaceAll('\\', '\\\\').replaceAll('"', '\\"').replaceAll('%', '%%');
   return `"${escaped}"`;
 }
 
 /** Formats a count with its noun: "1 node", "2 nodes". */
-export function counted(count: number, noun: string, plural = `${noun}s`): string {
+export function pluralize(count: number, noun: string, plural = `${noun}s`): string {
   return `${count} ${count === 1 ? noun : plural}`;
 }
 
 /** Formats help text as two aligned columns of names and descriptions. */
-export function helpColumns(indent: string, rows: readonly (readonly [string, string])[]): string {
+export function formatHelpColumns(
+  indent: string,
+  rows: readonly (readonly [string, string])[],
+): string {
   const width = Math.max(...rows.map(([name]) => name.length));
   return rows
     .map(([name, description]) => `${indent}${name.padEnd(width)}  ${description}\n`)

@@ -1,7 +1,7 @@
 // Loads a command-line client's TLS files: the CAs to trust and the key pair to present. Error
 // messages match those of the original Go programs (etcdctl 2.3, command/util.go).
 import { errorMessage, systemErrorCode } from '../errors/errors.js';
-import { certificateBlocks, leniency, pairProblem, readPemFile } from './pem.js';
+import { certificateBlocks, legacyCipherOptions, checkKeyPair, readPemFile } from './pem.js';
 import { TlsFilesError } from './tls-files.js';
 import { trustedCertificates } from './trust.js';
 
@@ -30,11 +30,16 @@ export function readClientTls(
   const key = keyFile === undefined ? undefined : readPem(keyFile);
   if (cert !== undefined && key !== undefined) checkPair(cert, key);
   if (caFile === undefined) {
-    return { cert, key, ca: trustedCertificates(environment), ...leniency([cert ?? '']) };
+    return {
+      cert,
+      key,
+      ca: trustedCertificates(environment),
+      ...legacyCipherOptions([cert ?? '']),
+    };
   }
   const ca = readPem(caFile);
   if (certificateBlocks(ca).length === 0) throw tlsFilesError(`no PEM certificate in ${caFile}`);
-  return { cert, key, ca: [ca], ...leniency([cert ?? '', ca]) };
+  return { cert, key, ca: [ca], ...legacyCipherOptions([cert ?? '', ca]) };
 }
 
 function readPem(file: string): string {
@@ -49,7 +54,7 @@ function readPem(file: string): string {
 }
 
 function checkPair(cert: string, key: string): void {
-  const problem = pairProblem(cert, key);
+  const problem = checkKeyPair(cert, key);
   if (problem === undefined) return;
   // Use Go's wording for the most common problem.
   const [, hint] = /^key values mismatch: (.*)$/.exec(problem) ?? [];

@@ -32,7 +32,7 @@ export function certificateBlocks(text: string): readonly string[] {
  * Explains why `key` cannot be used with the first certificate in `cert`, and how to fix that.
  * Returns undefined if they match.
  */
-export function pairProblem(cert: string, key: string): string | undefined {
+export function checkKeyPair(cert: string, key: string): string | undefined {
   const blocks = certificateBlocks(cert);
   if (blocks.length === 0) {
     return 'no PEM certificate found. Convert a DER certificate with "openssl x509 -inform der"';
@@ -79,6 +79,6 @@ export function isWeaklySigned(text: string): boolean {
  * with SHA-1, because Go programs of etcd 2's era accepted those. Otherwise Node's default level
  * applies.
  */
-export function leniency(pemTexts: readonly string[]): { readonly ciphers?: string } {
+export function legacyCipherOptions(pemTexts: readonly string[]): { readonly ciphers?: string } {
   return pemTexts.some(isWeaklySigned) ? { ciphers: `${DEFAULT_CIPHERS}:@SECLEVEL=0` } : {};
 }

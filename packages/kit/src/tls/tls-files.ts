@@ -9,7 +9,13 @@ import type { SecureContext, SecureContextOptions, Server, TLSSocket, TlsOptions
 import { CodedError, errorMessage, systemErrorCode } from '../errors/errors.js';
 import type { Clock, Timer } from '../seams/clock.js';
 import type { Logger } from '../seams/log.js';
-import { certificateBlocks, isWeaklySigned, leniency, pairProblem, readPemFile } from './pem.js';
+import {
+  certificateBlocks,
+  isWeaklySigned,
+  legacyCipherOptions,
+  checkKeyPair,
+  readPemFile,
+} from './pem.js';
 
 /** A file is unreadable or contains no PEM data, or the key does not match the certificate. */
 export class TlsFilesError extends CodedError<'E_TLS_FILES'> {}
@@ -183,7 +189,7 @@ export class TlsFiles {
   #baseContextOptions(): SecureContextOptions {
     const { cert, key, ca } = this.#content;
     const { protocol = {} } = this.#options.names;
-    const legacyOptions = leniency([cert ?? '', ...ca]);
+    const legacyOptions = legacyCipherOptions([cert ?? '', ...ca]);
     const needsLegacyLevel = legacyOptions.ciphers !== undefined && protocol.ciphers !== undefined;
     return {
       ...legacyOptions,
@@ -233,13 +239,13 @@ function readContent({ certFile, keyFile, caFiles }: TlsFileNames): Content {
   if (cert === undefined || key === undefined) return { cert, key, ca };
   const subject = `the certificate and key in ${certFile ?? ''} and ${keyFile ?? ''}`;
   const details = { certFile, keyFile };
-  const problem = pairProblem(cert, key);
+  const problem = checkKeyPair(cert, key);
   if (problem !== undefined) {
     throw new TlsFilesError('E_TLS_FILES', `cannot use ${subject}: ${problem}`, { details });
   }
   try {
     // Pass an empty CA list, because loading Node's default CAs takes 20 ms.
-    createSecureContext({ cert, key, ca: [], ...leniency([cert]) });
+    createSecureContext({ cert, key, ca: [], ...legacyCipherOptions([cert]) });
   } catch (error) {
     throw new TlsFilesError(
       'E_TLS_FILES',

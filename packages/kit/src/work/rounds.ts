@@ -29,7 +29,7 @@ export type PeriodicTaskOptions = {
 const cooldownMaxMs = 1_000;
 
 /** Runs one round at a time. The first round starts immediately. */
-export class Rounds {
+export class PeriodicTask {
   readonly #options: PeriodicTaskOptions;
   readonly #closing = new AbortController();
   readonly #loop: Promise<void>;

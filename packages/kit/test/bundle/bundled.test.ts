@@ -3,7 +3,12 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
-import { asFunction, encodeCompiled, readBundle, runBundle } from '../../src/bundle/bundled.js';
+import {
+  wrapBundleCode,
+  encodeCodeCache,
+  readBundle,
+  runBundle,
+} from '../../src/bundle/bundled.js';
 
 let dir: string;
 const loadBundle = (): ReturnType<typeof readBundle> => readBundle(pathToFileURL(`${dir}/`));
@@ -14,7 +19,7 @@ const writeFixture = (name: string, content: string | Buffer, mtimeSeconds = 1_0
 /** Returns the global value that the bundled program set. */
 const programResult = (): unknown => Reflect.get(globalThis, 'bundledTest');
 
-const program = asFunction("globalThis.bundledTest = require('node:path').sep;");
+const program = wrapBundleCode("globalThis.bundledTest = require('node:path').sep;");
 
 beforeEach(() => {
   dir = mkdtempSync(join(tmpdir(), 'corral-bundled-'));
@@ -39,7 +44,7 @@ test('does not run the program until run() is called', () => {
 function buildCodeCache(): Buffer {
   const bundle = loadBundle()!;
   bundle.run();
-  return encodeCompiled(bundle.source, bundle.script.createCachedData());
+  return encodeCodeCache(bundle.source, bundle.script.createCachedData());
 }
 
 test('runs the program from a valid code cache', () => {
@@ -53,7 +58,7 @@ test('runs the program from a valid code cache', () => {
 test('runs the program if V8 rejects the code cache', () => {
   writeFixture(
     'main.compiled',
-    encodeCompiled(Buffer.from(program), Buffer.from('of another version')),
+    encodeCodeCache(Buffer.from(program), Buffer.from('of another version')),
   );
   const bundle = loadBundle();
   expect(bundle?.script.cachedDataRejected).toBe(true);
@@ -66,7 +71,7 @@ test.each([
   ['that is truncated', (bytes: Buffer) => bytes.subarray(0, 3)],
   [
     'that belongs to different source code',
-    (bytes: Buffer) => encodeCompiled(Buffer.from('x'), bytes.subarray(8)),
+    (bytes: Buffer) => encodeCodeCache(Buffer.from('x'), bytes.subarray(8)),
   ],
 ])('ignores a code cache %s', (_, damage) => {
   writeFixture('main.compiled', damage(buildCodeCache()));
@@ -86,7 +91,7 @@ test('ignores a code cache from another Node version, which could crash V8', () 
 test('runs the bundle in strict mode, like an ES module', () => {
   writeFixture(
     'main.cjs',
-    asFunction('globalThis.bundledTest = (function () { return this; })();'),
+    wrapBundleCode('globalThis.bundledTest = (function () { return this; })();'),
   );
   loadBundle()?.run();
   expect(programResult()).toBeUndefined();
@@ -99,7 +104,7 @@ test('gives a module its original location and supports dynamic imports', async 
     `const late = importBundled(new URL('../${basename(dir)}/late.mjs', url).href);`,
     'globalThis.bundledTest = { dirname, late };',
   ];
-  writeFixture('main.cjs', asFunction(lines.join('\n')));
+  writeFixture('main.cjs', wrapBundleCode(lines.join('\n')));
 
   loadBundle()?.run();
 

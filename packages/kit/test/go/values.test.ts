@@ -1,6 +1,6 @@
 // Tests that durations are parsed and formatted as in Go.
 import { expect, it } from 'vitest';
-import { goDuration, parseGoDuration } from '../../src/index.js';
+import { formatGoDuration, parseGoDuration } from '../../src/index.js';
 
 it.each([
   ['300ms', 300],
@@ -23,5 +23,5 @@ it.each([
   [3_600_000, '1h0m0s'],
   [7_203_000, '2h0m3s'],
 ])('formats %d ms as %s', (milliseconds, expected) => {
-  expect(goDuration(milliseconds)).toBe(expected);
+  expect(formatGoDuration(milliseconds)).toBe(expected);
 });

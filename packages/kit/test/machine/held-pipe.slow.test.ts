@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Duplex, Readable } from 'node:stream';
 import { expect, it, onTestFinished } from 'vitest';
-import { HeldPipeError, heldPipeVariable, joinOwner } from '../../src/machine/held-pipe.js';
+import { HeldPipeError, heldPipeVariable, connectToOwner } from '../../src/machine/held-pipe.js';
 import { systemClock } from '../../src/seams/clock.js';
 import { poll } from '../../src/work/retry.js';
 
@@ -70,7 +70,7 @@ it('lets the process exit after close(), and tolerates a later ready()', async (
 });
 
 it('does nothing when there is no owner', () => {
-  const owner = joinOwner({}, () => expect.unreachable());
+  const owner = connectToOwner({}, () => expect.unreachable());
 
   expect(() => {
     owner.ready();
@@ -79,13 +79,13 @@ it('does nothing when there is no owner', () => {
 });
 
 it.each(['0', '1', '2', '-1', 'x', '3.5', ''])('ignores %j as a pipe descriptor', (value) => {
-  const owner = joinOwner({ [heldPipeVariable]: value }, () => expect.unreachable());
+  const owner = connectToOwner({ [heldPipeVariable]: value }, () => expect.unreachable());
 
   expect(() => owner.ready()).not.toThrow();
 });
 
 it('throws with a remedy if the announced pipe does not exist', () => {
-  const connect = (): unknown => joinOwner({ [heldPipeVariable]: '999' }, () => undefined);
+  const connect = (): unknown => connectToOwner({ [heldPipeVariable]: '999' }, () => undefined);
 
   expect(connect).toThrow(HeldPipeError);
   expect(connect).toThrow(expect.objectContaining({ code: 'E_HELD_PIPE' }));

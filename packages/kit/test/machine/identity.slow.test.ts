@@ -2,16 +2,16 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { ownHome, ownUserId } from '../../src/machine/identity.js';
-import { tellNotTested } from '../../src/testing/index.js';
+import { homeDirectory, currentUserId } from '../../src/machine/identity.js';
+import { reportNotTested } from '../../src/testing/index.js';
 
 const unknownUid = 54_321;
 const isRoot = process.getuid?.() === 0;
-if (!isRoot) tellNotTested('running as an unknown user is not tested: it requires root');
+if (!isRoot) reportNotTested('running as an unknown user is not tested: it requires root');
 
 it('returns the ID and home directory of the current user', () => {
-  expect(ownUserId()).toBe(process.getuid?.() ?? 0);
-  expect(ownHome()).toMatch(/^\//);
+  expect(currentUserId()).toBe(process.getuid?.() ?? 0);
+  expect(homeDirectory()).toMatch(/^\//);
 });
 
 it.runIf(isRoot)('returns an ID and a home directory for a user without a passwd entry', () => {

@@ -1,5 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { Counter, Durations, doublingBounds, processFigures } from '../../src/machine/metrics.js';
+import {
+  Counter,
+  DurationHistogram,
+  exponentialBuckets,
+  collectProcessMetrics,
+} from '../../src/machine/metrics.js';
 
 describe('Counter', () => {
   it('renders each label set under each of its names', () => {
@@ -26,7 +31,7 @@ describe('Counter', () => {
 
 describe('DurationHistogram', () => {
   it('renders cumulative buckets in seconds', () => {
-    const histogram = new Durations(doublingBounds(0.5, 2), 'sync_seconds');
+    const histogram = new DurationHistogram(exponentialBuckets(0.5, 2), 'sync_seconds');
 
     for (const ms of [250, 500, 750, 4_000]) histogram.add(ms);
 
@@ -41,14 +46,14 @@ describe('DurationHistogram', () => {
   });
 
   it('renders zeros before the first observation with fromZero()', () => {
-    const lines = new Durations([1], 'sync_seconds').fromZero().render();
+    const lines = new DurationHistogram([1], 'sync_seconds').fromZero().render();
 
     expect(lines).toContain('sync_seconds_bucket{le="1"} 0');
     expect(lines).toContain('sync_seconds_count 0');
   });
 
   it('keeps a separate series for each label set', () => {
-    const histogram = new Durations([1], 'handling_seconds');
+    const histogram = new DurationHistogram([1], 'handling_seconds');
 
     histogram.add(100, 'method="GET"');
     histogram.add(2_000, 'method="PUT"');
@@ -59,7 +64,7 @@ describe('DurationHistogram', () => {
 });
 
 it('collects the memory, CPU time and file descriptors of the process', async () => {
-  const metrics = await processFigures();
+  const metrics = await collectProcessMetrics();
 
   expect(metrics.get('process_resident_memory_bytes')).toBeGreaterThan(1e6);
   expect(metrics.get('process_cpu_seconds_total')).toBeGreaterThan(0);

@@ -3,14 +3,14 @@ import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
-import { Protocols } from '../../src/net/protocols.js';
+import { ProtocolDetector } from '../../src/net/protocols.js';
 
 /**
  * Sends `text` one byte at a time, each after the previous one was read. Returns the detected
  * protocol and the bytes read until then.
  */
 async function detectProtocol(text: string): Promise<string> {
-  const detector = new Protocols(60_000, () => undefined);
+  const detector = new ProtocolDetector(60_000, () => undefined);
   const server = createServer();
   onTestFinished(() => void server.close());
   const detected = new Promise<string>((resolve) => {

@@ -7,7 +7,7 @@ import { connect } from 'node:net';
 import type { AddressInfo, Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { takeRawLines } from '../../src/index.js';
+import { acceptRawRequestLines } from '../../src/index.js';
 
 type RecordedRequest = {
   readonly line: string;
@@ -18,7 +18,7 @@ type RecordedRequest = {
 /** Creates a server that records each request and responds with `responseBody`. */
 function createRecordingServer(responseBody = ''): {
   readonly server: Server;
-  readonly seen: RecordedRequest[];
+  readonly requests: RecordedRequest[];
 } {
   const requests: RecordedRequest[] = [];
   const server = createServer((request, response) => {
@@ -35,8 +35,8 @@ function createRecordingServer(responseBody = ''): {
       response.end(responseBody);
     });
   });
-  takeRawLines(server);
-  return { server, seen: requests };
+  acceptRawRequestLines(server);
+  return { server, requests };
 }
 
 /**
@@ -90,7 +90,7 @@ const expectedRequests: readonly RecordedRequest[] = [
 
 describe('non-ASCII bytes in request lines', () => {
   it('encodes only the request lines, wherever the packets are split', async () => {
-    const { server, seen: requests } = createRecordingServer();
+    const { server, requests } = createRecordingServer();
     const { length } = pipelinedRequests;
 
     for (let cut = 1; cut <= length; cut += 1) {
@@ -107,7 +107,7 @@ describe('non-ASCII bytes in request lines', () => {
   });
 
   it('handles requests that arrive one byte at a time', async () => {
-    const { server, seen: requests } = createRecordingServer();
+    const { server, requests } = createRecordingServer();
 
     await send(
       server,
@@ -119,7 +119,7 @@ describe('non-ASCII bytes in request lines', () => {
   });
 
   it('handles pipelined requests while large responses cause backpressure', async () => {
-    const { server, seen: requests } = createRecordingServer('x'.repeat(100_000));
+    const { server, requests } = createRecordingServer('x'.repeat(100_000));
     server.listen(0, '127.0.0.1');
     await once(server, 'listening');
     const socket: Socket = connect((server.address() as AddressInfo).port, '127.0.0.1');
@@ -142,7 +142,7 @@ describe('non-ASCII bytes in request lines', () => {
   });
 
   it('still lets Node reject a malformed request', async () => {
-    const { server, seen: requests } = createRecordingServer();
+    const { server, requests } = createRecordingServer();
     const invalidRequest = 'GET /é HTTP/1.1\r\nHost: a\r\nContent-Length: x\r\n\r\n';
 
     const statusLines = await send(server, [Buffer.from(invalidRequest)], 1);

@@ -3,7 +3,12 @@ import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
 import { claimPortBlock } from '../../src/net/port-block.js';
-import { freePort, freePorts, ownNumber, refusingUrl } from '../../src/testing/free-port.js';
+import {
+  freePort,
+  freePorts,
+  uniqueProcessNumber,
+  refusingUrl,
+} from '../../src/testing/free-port.js';
 
 it('returns a URL that refuses connections', async () => {
   const { hostname, port } = new URL(await refusingUrl());
@@ -32,7 +37,7 @@ it('returns distinct ports when several are requested', async () => {
 });
 
 it('does not give the number of this process to another process', async () => {
-  const number = await ownNumber();
+  const number = await uniqueProcessNumber();
 
   const next = (await claimPortBlock(10_000, number)) / 100 - 100;
 

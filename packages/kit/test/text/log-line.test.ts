@@ -1,6 +1,6 @@
 // Tests of human-readable log formatting.
 import { describe, expect, it } from 'vitest';
-import { lineParts, readableLine } from '../../src/text/log-line.js';
+import { splitLogLine, formatLogLine } from '../../src/text/log-line.js';
 
 const jsonLine = (fields: object): string =>
   JSON.stringify({
@@ -14,7 +14,7 @@ describe('formatting log lines for a terminal', () => {
   it('shows the time of day, the message, and members by name and ID', () => {
     const text = jsonLine({ pkg: 'etcdserver', term: 4, leader: 'a1', leaderName: 'n3' });
 
-    expect(readableLine(text)).toBe('10:20:30.456  lost leader  term=4 leader=n3 (a1)');
+    expect(formatLogLine(text)).toBe('10:20:30.456  lost leader  term=4 leader=n3 (a1)');
   });
 
   it('shows levels other than info, and quotes values that are not simple words', () => {
@@ -25,7 +25,7 @@ describe('formatting log lines for a terminal', () => {
       hostName: 'b',
     });
 
-    expect(readableLine(text)).toBe(
+    expect(formatLogLine(text)).toBe(
       '10:20:30.456  WARN lost leader  reason="two words" urls=["http://a"] hostName=b',
     );
   });
@@ -35,30 +35,30 @@ describe('formatting log lines for a terminal', () => {
     (ts) => {
       const text = `{"level":"info","ts":${ts},"caller":"raft/raft.go:1","msg":"lost leader"}`;
 
-      expect(readableLine(text)).toBe('10:20:30.456  lost leader');
+      expect(formatLogLine(text)).toBe('10:20:30.456  lost leader');
     },
   );
 
   it('splits a line into parts that a web page can style', () => {
     const text = jsonLine({ level: 'error', term: 4, reason: 'a\nb' });
 
-    expect(lineParts(text)).toEqual({
+    expect(splitLogLine(text)).toEqual({
       clock: '10:20:30.456',
       level: 'error',
       message: 'lost leader',
       facts: 'term=4 reason="a\\nb"',
     });
-    expect(lineParts('plain text')).toBeUndefined();
+    expect(splitLogLine('plain text')).toBeUndefined();
   });
 
   it('escapes control characters, which a terminal would act on', () => {
     const text = jsonLine({ msg: 'a\u001b[2J', key: '\u001b[2J\u009b' });
 
-    expect(readableLine(text)).not.toMatch(/[\u0000-\u001f\u007f-\u009f]/);
+    expect(formatLogLine(text)).not.toMatch(/[\u0000-\u001f\u007f-\u009f]/);
   });
 
   it.each(['plain text', '{"time":"cut', '{"time":"2026","other":1}', ''])(
     'leaves a line from another program unchanged: %j',
-    (text) => expect(readableLine(text)).toBe(text),
+    (text) => expect(formatLogLine(text)).toBe(text),
   );
 });

@@ -1,5 +1,11 @@
 import { expect, it } from 'vitest';
-import { hasRawBytes, percentEncoded, rawText, rawTextBytes, seededPrng } from '../../src/index.js';
+import {
+  hasRawBytes,
+  percentEncodeRawText,
+  decodeRawText,
+  encodeRawText,
+  seededPrng,
+} from '../../src/index.js';
 
 const latin1Bytes = (text: string): Buffer => Buffer.from(text, 'latin1');
 
@@ -11,8 +17,8 @@ it.each([
   ['a code point beyond Unicode', '\udcf4\udc90\udc80\udc80', latin1Bytes('\xf4\x90\x80\x80')],
   ['an overlong encoding', '\udcc0\udc80', latin1Bytes('\xc0\x80')],
 ])('round-trips %s', (_, text, encoded) => {
-  expect(rawText(encoded)).toBe(text);
-  expect(rawTextBytes(text)).toEqual(encoded);
+  expect(decodeRawText(encoded)).toBe(text);
+  expect(encodeRawText(text)).toEqual(encoded);
 });
 
 it('round-trips random byte sequences', () => {
@@ -22,9 +28,9 @@ it('round-trips random byte sequences', () => {
     const encoded = Buffer.from(
       Array.from({ length: 8 }, () => byteChoices[prng.below(byteChoices.length)] ?? 0),
     );
-    const text = rawText(encoded);
+    const text = decodeRawText(encoded);
 
-    expect(rawTextBytes(text)).toEqual(encoded);
+    expect(encodeRawText(text)).toEqual(encoded);
     // Valid UTF-8 sequences are decoded as ordinary text.
     expect(text.replace(/[\udc80-\udcff]/gu, '')).toBe(encoded.toString().replaceAll('\ufffd', ''));
   }
@@ -36,5 +42,5 @@ it('does not mistake a surrogate pair for a raw byte', () => {
 });
 
 it('percent-encodes raw bytes for URLs', () => {
-  expect(percentEncoded('a/ü\udcff\udc80')).toBe('a%2F%C3%BC%ff%80');
+  expect(percentEncodeRawText('a/ü\udcff\udc80')).toBe('a%2F%C3%BC%ff%80');
 });

@@ -16,9 +16,9 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { TlsFiles, TlsFilesError, leniency, tlsReloadMs } from '@corral/kit';
+import { TlsFiles, TlsFilesError, legacyCipherOptions, tlsReloadMs } from '@corral/kit';
 import type { TlsFileNames } from '@corral/kit';
-import { ManualClock, RecordingLog, makeAuthority, opensslFound } from '@corral/kit/testing';
+import { ManualClock, RecordingLog, createTestAuthority, hasOpenssl } from '@corral/kit/testing';
 
 const dir = mkdtempSync(join(tmpdir(), 'corral-tls-'));
 afterAll(() => rmSync(dir, { recursive: true, force: true }));
@@ -28,7 +28,7 @@ const read = (path: string): string => readFileSync(path, 'utf8');
 /** Uses openssl to write a copy of a key in another format, and returns its path. */
 function convertKey(key: string, name: string, formatArgs: readonly string[]): string {
   const out = join(dir, name);
-  if (!opensslFound) return out;
+  if (!hasOpenssl) return out;
   const password = formatArgs.includes('-aes128') ? ['-passout', 'pass:x'] : [];
   execFileSync('openssl', ['pkey', '-in', key, '-out', out, ...formatArgs, ...password]);
   return out;
@@ -61,10 +61,10 @@ function tryOpen(names: Partial<TlsFileNames>): string {
   }
 }
 
-describe.runIf(opensslFound)('TlsFiles', () => {
+describe.runIf(hasOpenssl)('TlsFiles', () => {
   // The `it.each` tables below are evaluated even when the suite is skipped.
   const placeholder = { cert: writeFixture('nothing', ''), key: writeFixture('nothing', '') };
-  const ca = opensslFound ? makeAuthority(dir) : { ...placeholder, issue: () => placeholder };
+  const ca = hasOpenssl ? createTestAuthority(dir) : { ...placeholder, issue: () => placeholder };
   const pair = ca.issue('one');
   const otherPair = ca.issue('two');
   const corruptCert = '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n';
@@ -160,12 +160,12 @@ describe.runIf(opensslFound)('TlsFiles', () => {
   });
 
   it('neither lowers the security level nor warns for a root CA signed with SHA-1', () => {
-    const sha1Ca = makeAuthority(dir, 'old-ca', 'sha1');
+    const sha1Ca = createTestAuthority(dir, 'old-ca', 'sha1');
     const before = log.lines.length;
 
     openTlsFiles({ caFiles: [sha1Ca.cert] }).close();
 
-    expect(leniency([read(sha1Ca.cert), corruptCert])).toEqual({});
+    expect(legacyCipherOptions([read(sha1Ca.cert), corruptCert])).toEqual({});
     expect(log.lines.slice(before)).toEqual([]);
   });
 
@@ -177,7 +177,7 @@ describe.runIf(opensslFound)('TlsFiles', () => {
     createCert('-newkey rsa:2048 -nodes -subj /CN=root -keyout rsa.key -out rsa.crt');
     createCert('-md5 -subj /CN=leaf -key rsa.key -CA rsa.crt -CAkey rsa.key -out md5.crt');
 
-    expect(leniency([read(join(dir, 'md5.crt'))])).toEqual({});
+    expect(legacyCipherOptions([read(join(dir, 'md5.crt'))])).toEqual({});
   });
 
   it('warns about an expired certificate', () => {

@@ -1,22 +1,22 @@
 import { describe, expect, it } from 'vitest';
 import { ManualClock } from '../../src/testing/manual-clock.js';
 import { RecordingLog } from '../../src/testing/recording-log.js';
-import { Rounds } from '../../src/work/rounds.js';
+import { PeriodicTask } from '../../src/work/rounds.js';
 
 const startTask = (
   round: (clock: ManualClock) => Promise<void>,
   overrides: { readonly rest?: number; readonly periodMs?: number; readonly retryMs?: number } = {},
-): { readonly rounds: Rounds; readonly clock: ManualClock; readonly log: RecordingLog } => {
+): { readonly task: PeriodicTask; readonly clock: ManualClock; readonly log: RecordingLog } => {
   const clock = new ManualClock();
   const log = new RecordingLog();
   const options = { clock, periodMs: 1_000, gatherMs: 50, logger: log, failure: 'round failed' };
-  const task = new Rounds({ ...options, ...overrides, round: () => round(clock) });
-  return { rounds: task, clock, log };
+  const task = new PeriodicTask({ ...options, ...overrides, round: () => round(clock) });
+  return { task, clock, log };
 };
 
 it('runs immediately, then periodically, and soon after wake()', async () => {
   const startTimes: number[] = [];
-  const { rounds: task, clock } = startTask((roundClock) =>
+  const { task, clock } = startTask((roundClock) =>
     Promise.resolve(void startTimes.push(roundClock.now())),
   );
   await clock.advance(1_500);
@@ -32,11 +32,7 @@ it('runs immediately, then periodically, and soon after wake()', async () => {
 
 it('runs again after a wake() during a failing round, and logs the failure', async () => {
   const startTimes: number[] = [];
-  const {
-    rounds: task,
-    clock,
-    log,
-  } = startTask(async (roundClock) => {
+  const { task, clock, log } = startTask(async (roundClock) => {
     startTimes.push(roundClock.now());
     await roundClock.sleep(200);
     if (startTimes.length === 1) throw new Error('no');
@@ -59,7 +55,7 @@ it('retries after retryMs when a round fails', async () => {
     startTimes.push(roundClock.now());
     return startTimes.length < 3 ? Promise.reject(new Error('no')) : Promise.resolve();
   };
-  const { rounds: task, clock } = startTask(failTwice, { periodMs: 1_000, retryMs: 100 });
+  const { task, clock } = startTask(failTwice, { periodMs: 1_000, retryMs: 100 });
 
   await clock.advance(1_300);
 
@@ -73,39 +69,39 @@ describe('with a cooldown', () => {
    * times in `wakeAtMs`.
    */
   const recordStartTimes = async (options: {
-    readonly lengthMs: number;
-    readonly newsMs: readonly number[];
+    readonly durationMs: number;
+    readonly wakeAtMs: readonly number[];
     readonly isFailing?: boolean;
   }): Promise<readonly number[]> => {
     const startTimes: number[] = [];
     const round = async (roundClock: ManualClock): Promise<void> => {
       startTimes.push(roundClock.now());
-      await roundClock.sleep(options.lengthMs);
+      await roundClock.sleep(options.durationMs);
       if (options.isFailing === true) throw new Error('no');
     };
-    const { rounds: task, clock } = startTask(round, { rest: 9, periodMs: 30_000 });
-    for (const ms of options.newsMs) {
+    const { task, clock } = startTask(round, { rest: 9, periodMs: 30_000 });
+    for (const ms of options.wakeAtMs) {
       await clock.advance(ms - clock.now());
       task.wake();
     }
     await clock.advance(9_900 - clock.now());
     const closed = task.close();
-    await clock.advance(options.lengthMs);
+    await clock.advance(options.durationMs);
     await closed;
     return startTimes;
   };
 
   it('delays a wake() until the cooldown ends', async () => {
-    expect(await recordStartTimes({ lengthMs: 100, newsMs: [50] })).toEqual([0, 1_000]);
+    expect(await recordStartTimes({ durationMs: 100, wakeAtMs: [50] })).toEqual([0, 1_000]);
   });
 
   it('handles a wake() promptly after the cooldown has ended', async () => {
-    expect(await recordStartTimes({ lengthMs: 100, newsMs: [5_000] })).toEqual([0, 5_050]);
+    expect(await recordStartTimes({ durationMs: 100, wakeAtMs: [5_000] })).toEqual([0, 5_050]);
   });
 
   it('caps the cooldown after a very long round, and skips it after a failure', async () => {
-    expect(await recordStartTimes({ lengthMs: 4_000, newsMs: [50] })).toEqual([0, 5_000]);
-    expect(await recordStartTimes({ lengthMs: 4_000, newsMs: [50], isFailing: true })).toEqual([
+    expect(await recordStartTimes({ durationMs: 4_000, wakeAtMs: [50] })).toEqual([0, 5_000]);
+    expect(await recordStartTimes({ durationMs: 4_000, wakeAtMs: [50], isFailing: true })).toEqual([
       0, 4_050,
     ]);
   });

@@ -8,7 +8,7 @@ import type { AddressInfo, Server, Socket } from 'node:net';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
-import { errorMessage, shellWord } from '@corral/kit';
+import { errorMessage, shellQuote } from '@corral/kit';
 import type { Programs } from '../control-plane/programs.js';
 import type { Answer, Question } from './messages.js';
 import type { OwnFiles } from './starts.js';
@@ -76,8 +76,8 @@ export class StandIns {
     mkdirSync(folder, { recursive: true, mode: 0o700 });
     const { port } = this.#server.address() as AddressInfo;
     for (const name of names) {
-      const start = [process.execPath, files.standIn, name].map(shellWord).join(' ');
-      const help = shellWord(join(folder, `${name}.help`));
+      const start = [process.execPath, files.standIn, name].map(shellQuote).join(' ');
+      const help = shellQuote(join(folder, `${name}.help`));
       const script = [
         '#!/bin/sh',
         `[ "$*" = --help ] && [ -f ${help} ] && exec /bin/cat ${help}`,

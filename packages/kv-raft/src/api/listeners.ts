@@ -4,11 +4,17 @@ import { createServer } from 'node:http';
 import type { IncomingMessage, RequestListener, Server, ServerResponse } from 'node:http';
 import type { Server as TlsServer } from 'node:https';
 import type { AddressInfo, Socket } from 'node:net';
-import { Connections, Protocols, giveToNode, inFrontOfNode, listenBacklog } from '@corral/kit';
+import {
+  ConnectionTracker,
+  ProtocolDetector,
+  passToNodeServer,
+  interceptConnections,
+  listenBacklog,
+} from '@corral/kit';
 import type { Clock, TlsFiles } from '@corral/kit';
 import type { ListenAddress } from '@corral/server-kit';
 import { FastPath } from './v2/fast-path.js';
-import type { Answerer } from './v2/fast-path.js';
+import type { FastPathHandler } from './v2/fast-path.js';
 import type { V3Service } from './v2/v3-service.js';
 
 type HttpResponse = ServerResponse & { req: IncomingMessage };
@@ -45,10 +51,10 @@ export type ConnectionLimits = {
 export class ClientListeners {
   readonly #servers: (Server | TlsServer)[] = [];
   readonly #limits: ConnectionLimits;
-  readonly #connections: Connections;
+  readonly #connections: ConnectionTracker;
   readonly #fastPath: FastPath;
   /** Undefined if only HTTP/1.1 is served. */
-  readonly #protocols: Protocols | undefined;
+  readonly #protocols: ProtocolDetector | undefined;
   #handler: RequestListener | undefined;
   /** Handlers by URL that take precedence over the main handler and do not wait for `serve`. */
   readonly #earlyHandlers = new Map<string, RequestListener>();
@@ -61,13 +67,15 @@ export class ClientListeners {
 
   private constructor(limits: ConnectionLimits) {
     this.#limits = limits;
-    this.#connections = new Connections(limits);
+    this.#connections = new ConnectionTracker(limits);
     if (limits.http2 === true) {
-      this.#protocols = new Protocols(keepAliveMs, (socket) => this.#connections.keep(socket));
+      this.#protocols = new ProtocolDetector(keepAliveMs, (socket) =>
+        this.#connections.keep(socket),
+      );
     }
     this.#fastPath = new FastPath({
-      onAsked: (socket) => this.#connections.keep(socket),
-      onAnswered: (socket) => this.#connections.answered(socket),
+      onBusy: (socket) => this.#connections.keep(socket),
+      onIdle: (socket) => this.#connections.answered(socket),
       idleMs: keepAliveMs,
     });
   }
@@ -114,17 +122,17 @@ export class ClientListeners {
   /** Starts handling requests, beginning with the queued ones. */
   serve(
     handler: RequestListener,
-    fastPath?: { readonly answerer: Answerer; readonly clock: Clock },
+    fastPath?: { readonly fastPathHandler: FastPathHandler; readonly clock: Clock },
     handleHttp2?: V3Service['take'],
   ): void {
     this.#handler = handler;
     if (handleHttp2 !== undefined) this.#protocols?.serve(handleHttp2);
-    if (fastPath !== undefined) this.#fastPath.serve(fastPath.answerer, fastPath.clock);
+    if (fastPath !== undefined) this.#fastPath.serve(fastPath.fastPathHandler, fastPath.clock);
     this.#flushQueue();
   }
 
   /** Stops accepting connections, and closes each open one after its current request. */
-  refuse(): void {
+  stopAccepting(): void {
     this.#closed ??= Promise.all(
       this.#servers.map((server) => new Promise((resolve) => server.close(resolve))),
     );
@@ -133,7 +141,7 @@ export class ClientListeners {
 
   /** Stops accepting connections and destroys all remaining ones. */
   async close(): Promise<void> {
-    this.refuse();
+    this.stopAccepting();
     for (const server of this.#servers) server.closeAllConnections();
     this.#connections.destroy();
     await this.#closed;
@@ -209,11 +217,15 @@ export class ClientListeners {
   #listen(server: Server | TlsServer, { host, port }: ListenAddress): Promise<void> {
     const isSecure = 'setSecureContext' in server;
     if (isSecure) server.on('connection', (socket: Socket) => this.#connections.add(socket));
-    inFrontOfNode(server, (socket, toNode) => {
+    interceptConnections(server, (socket, toNode) => {
       if (!isSecure) this.#connections.add(socket);
       if (socket.destroyed) return;
       const toHttp1 = (firstBytes?: Buffer): void =>
-        this.#fastPath.take(socket, (bytes) => giveToNode(socket, bytes, toNode), firstBytes);
+        this.#fastPath.accept(
+          socket,
+          (bytes) => passToNodeServer(socket, bytes, toNode),
+          firstBytes,
+        );
       if (this.#protocols === undefined) toHttp1();
       else this.#protocols.choose(socket, toNode, toHttp1);
     });

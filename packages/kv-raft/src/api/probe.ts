@@ -12,7 +12,7 @@ export type ProbeTarget = {
   readonly serves: boolean;
 };
 
-export function answerProbe({ backend, v3, serves }: ProbeTarget, response: ServerResponse): void {
+export function handleProbe({ backend, v3, serves }: ProbeTarget, response: ServerResponse): void {
   const { role, term, commitIndex, appliedIndex, leaderId } = backend.raft;
   const state: MemberProbe = {
     id: backend.memberId,

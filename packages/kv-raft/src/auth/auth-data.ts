@@ -34,7 +34,7 @@ export const rootRole: Role = { role: rootName, kv: fullAccess };
  * The guest role that is created when auth is first enabled. It has full access, so nothing changes
  * until it is restricted.
  */
-export const firstGuestRole: Role = { role: guestName, kv: fullAccess };
+export const initialGuestRole: Role = { role: guestName, kv: fullAccess };
 
 /** Encodes a user for the store. */
 export function encodeUser({ user, password, roles }: User): string {
@@ -65,7 +65,7 @@ export function decodeRole(name: string, value: string): Role {
 }
 
 /** Compares strings by their UTF-8 bytes, which is how etcd sorts its lists. */
-export function byBytes(left: string, right: string): number {
+export function compareBytes(left: string, right: string): number {
   return Buffer.compare(Buffer.from(left), Buffer.from(right));
 }
 

@@ -2,7 +2,7 @@
 // under "/2" changes, through any member's request or a snapshot.
 import type { Store } from '@corral/store';
 import {
-  byBytes,
+  compareBytes,
   decodeRole,
   decodeUser,
   enabledPath,
@@ -14,12 +14,12 @@ import {
 import type { Role, User } from './auth-data.js';
 
 /** A value with the index of its last change, for compare-and-swap. */
-export type Held<T> = { readonly value: T; readonly modifiedIndex: number };
+export type Stored<T> = { readonly value: T; readonly modifiedIndex: number };
 
 export class AuthState {
   readonly #store: Store;
-  readonly #users = new Map<string, Held<User>>();
-  readonly #roles = new Map<string, Held<Role>>();
+  readonly #users = new Map<string, Stored<User>>();
+  readonly #roles = new Map<string, Stored<Role>>();
   #enabled = false;
   #revision = 0;
 
@@ -50,33 +50,33 @@ export class AuthState {
     return this.#store.get(path, { recursive: false, sorted: false }).ok;
   }
 
-  user(name: string): Held<User> | undefined {
+  user(name: string): Stored<User> | undefined {
     return this.#lookUp(this.#users, usersPath, name, decodeUser);
   }
 
   /** The root role is built in and not stored. */
-  role(name: string): Held<Role> | undefined {
+  role(name: string): Stored<Role> | undefined {
     if (name === rootName) return { value: rootRole, modifiedIndex: 0 };
     return this.#lookUp(this.#roles, rolesPath, name, decodeRole);
   }
 
   /** Returns sorted names. Like keys, names that start with "_" are hidden. */
   userNames(): readonly string[] {
-    return this.#listNames(usersPath).sort(byBytes);
+    return this.#listNames(usersPath).sort(compareBytes);
   }
 
   /** Returns sorted names, including root. */
   roleNames(): readonly string[] {
-    return [...this.#listNames(rolesPath), rootName].sort(byBytes);
+    return [...this.#listNames(rolesPath), rootName].sort(compareBytes);
   }
 
   /** Caches only entries that exist, so that an attacker cannot fill the cache with made-up names. */
   #lookUp<T>(
-    cache: Map<string, Held<T>>,
+    cache: Map<string, Stored<T>>,
     dir: string,
     name: string,
     decode: (name: string, value: string) => T,
-  ): Held<T> | undefined {
+  ): Stored<T> | undefined {
     const cached = cache.get(name);
     if (cached !== undefined) return cached;
     if (name === '' || name.includes('/') || name === '.' || name === '..') return undefined;

@@ -6,7 +6,7 @@
  * Identifies a requester, from the broadest group to the narrowest, such as [address, user]. All
  * keys have the same length.
  */
-export type Asker = readonly string[];
+export type RequesterKey = readonly string[];
 
 export class FairQueue<Job> {
   readonly #sizeMax: number;
@@ -20,9 +20,9 @@ export class FairQueue<Job> {
    * If the queue overflows, returns the evicted job. It belongs to the heaviest requester, and may
    * be `job` itself.
    */
-  add(requester: Asker, job: Job): Job | undefined {
+  add(requester: RequesterKey, job: Job): Job | undefined {
     this.#root.add(requester, job);
-    return this.#root.size > this.#sizeMax ? this.#root.giveUp(requester) : undefined;
+    return this.#root.size > this.#sizeMax ? this.#root.evict(requester) : undefined;
   }
 
   next(): Job | undefined {
@@ -36,7 +36,7 @@ class Group<Job> {
   readonly #jobs: Job[] = [];
   size = 0;
 
-  add([name, ...rest]: Asker, job: Job): void {
+  add([name, ...rest]: RequesterKey, job: Job): void {
     this.size += 1;
     if (name === undefined) {
       this.#jobs.push(job);
@@ -59,14 +59,14 @@ class Group<Job> {
   }
 
   /** Removes the newest job of the largest subgroup. On a tie, prefers the requester's own subgroup. */
-  giveUp([requesterGroup = '', ...rest]: Asker): Job | undefined {
+  evict([requesterGroup = '', ...rest]: RequesterKey): Job | undefined {
     this.size -= 1;
     let largest = requesterGroup;
     const sizeOf = (name: string): number => this.#subgroups.get(name)?.size ?? 0;
     for (const name of this.#subgroups.keys()) if (sizeOf(name) > sizeOf(largest)) largest = name;
     const subgroup = this.#subgroups.get(largest);
     if (subgroup === undefined) return this.#jobs.pop();
-    const job = subgroup.giveUp(rest);
+    const job = subgroup.evict(rest);
     if (subgroup.size === 0) this.#subgroups.delete(largest);
     return job;
   }

@@ -28,7 +28,7 @@ export type RootGate = Pick<Gate, 'enabled' | 'isRoot'>;
  * Each API that has auth enabled must admit the sender. In contrast, v3 calls check only v3 auth,
  * and /v2/auth only v2 auth.
  */
-export function rootOfBoth(v2: RootGate, v3: RootGate | undefined): RootGate {
+export function combineRootGates(v2: RootGate, v3: RootGate | undefined): RootGate {
   if (v3 === undefined) return v2;
   return {
     get enabled() {

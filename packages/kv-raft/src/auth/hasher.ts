@@ -11,7 +11,7 @@ export const passwordBytesMax = 72;
 /** About five seconds of work. Further requests are told to retry. */
 const pendingMax = 64;
 /** 2^10 rounds, as in etcd. */
-export const costByDefault = 10;
+export const defaultBcryptCost = 10;
 
 type Job = {
   readonly password: string;
@@ -38,7 +38,7 @@ export class BcryptHasher implements PasswordHasher {
   #lastId = 0;
   #isClosed = false;
 
-  hash(password: string, cost = costByDefault): Promise<string | undefined> {
+  hash(password: string, cost = defaultBcryptCost): Promise<string | undefined> {
     return this.#run({ password, like: cost });
   }
 

@@ -1,13 +1,13 @@
 // Applies grants and revocations to users and roles, with etcd's error messages. See auth_api.md in
 // the etcd 2.3 documentation.
-import { byBytes } from './auth-data.js';
+import { compareBytes } from './auth-data.js';
 import type { Names, Patterns, Role, User } from './auth-data.js';
 
 /** An error result with its HTTP status and message. */
-export type Refusal = { readonly ok: false; readonly status: number; readonly message: string };
-export type Merged<T> = { readonly ok: true; readonly value: T } | Refusal;
+export type Rejection = { readonly ok: false; readonly status: number; readonly message: string };
+export type MergeResult<T> = { readonly ok: true; readonly value: T } | Rejection;
 
-export function refuse(status: number, message: string): Refusal {
+export function authError(status: number, message: string): Rejection {
   return { ok: false, status, message: `auth: ${message}` };
 }
 
@@ -22,39 +22,39 @@ export type UserChange = {
 /** A requested change to an existing role. */
 export type RoleChange = { readonly grant: Patterns; readonly revoke: Patterns };
 
-export function mergeUser(existing: User, change: UserChange): Merged<User> {
+export function mergeUser(existing: User, change: UserChange): MergeResult<User> {
   const roles = new Set(existing.roles);
   for (const role of change.grant) {
     if (roles.has(role)) {
-      return refuse(409, `Granting duplicate role ${role} for user ${existing.user}`);
+      return authError(409, `Granting duplicate role ${role} for user ${existing.user}`);
     }
     roles.add(role);
   }
   for (const role of change.revoke) {
     if (!roles.delete(role)) {
-      return refuse(409, `Revoking ungranted role ${role} for user ${existing.user}`);
+      return authError(409, `Revoking ungranted role ${role} for user ${existing.user}`);
     }
   }
   const value = {
     ...existing,
     password: change.password ?? existing.password,
-    roles: [...roles].sort(byBytes),
+    roles: [...roles].sort(compareBytes),
   };
   if (value.password === existing.password && sameNames(value.roles, existing.roles)) {
     const message = 'User not updated. Use grant/revoke/password to update the user.';
-    return refuse(400, message);
+    return authError(400, message);
   }
   return { ok: true, value };
 }
 
-export function mergeRole(existing: Role, change: RoleChange): Merged<Role> {
+export function mergeRole(existing: Role, change: RoleChange): MergeResult<Role> {
   const read = mergePatterns(existing.kv.read, change, 'read');
   if (!read.ok) return read;
   const write = mergePatterns(existing.kv.write, change, 'write');
   if (!write.ok) return write;
   const kv = { read: read.value, write: write.value };
   if (sameNames(kv.read, existing.kv.read) && sameNames(kv.write, existing.kv.write)) {
-    return refuse(400, 'Role not updated. Use grant/revoke to update the role.');
+    return authError(400, 'Role not updated. Use grant/revoke to update the role.');
   }
   return { ok: true, value: { role: existing.role, kv } };
 }
@@ -63,17 +63,17 @@ function mergePatterns(
   existing: Names,
   change: RoleChange,
   kind: 'read' | 'write',
-): Merged<readonly string[]> {
+): MergeResult<readonly string[]> {
   const patterns = new Set(existing);
   for (const pattern of change.grant[kind] ?? []) {
     if (patterns.has(pattern)) {
-      return refuse(409, `Granting duplicate ${kind} permission ${pattern}`);
+      return authError(409, `Granting duplicate ${kind} permission ${pattern}`);
     }
     patterns.add(pattern);
   }
   // Unlike with a user's roles, revoking a permission that was not granted is not an error.
   for (const pattern of change.revoke[kind] ?? []) patterns.delete(pattern);
-  return { ok: true, value: [...patterns].sort(byBytes) };
+  return { ok: true, value: [...patterns].sort(compareBytes) };
 }
 
 /** As in etcd, a missing list differs from an empty one. */

@@ -2,10 +2,10 @@
 // client pays for bcrypt once rather than on every request. Failures are never cached.
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
 import type { Credentials } from './basic.js';
-import { costByDefault, passwordBytesMax } from './hasher.js';
+import { defaultBcryptCost, passwordBytesMax } from './hasher.js';
 import type { PasswordHasher } from './hasher.js';
 import { FairQueue } from './fair-queue.js';
-import type { Asker } from './fair-queue.js';
+import type { RequesterKey } from './fair-queue.js';
 
 /** 'busy' means that too many passwords are waiting to be verified. */
 export type Verdict = 'right' | 'wrong' | 'busy';
@@ -33,7 +33,7 @@ export class Passwords {
   #verifiedRevision = 0;
 
   /** `revision` must increase with every change to users or roles, which invalidates the cache. */
-  constructor(hasher: PasswordHasher, revision: () => number, cost = costByDefault) {
+  constructor(hasher: PasswordHasher, revision: () => number, cost = defaultBcryptCost) {
     this.#hasher = hasher;
     this.#revision = revision;
     this.#cost = cost;
@@ -101,7 +101,7 @@ export class Passwords {
   }
 
   /** Resolves to true once the requester may use the hasher, or to false if it was evicted from the queue. */
-  #acquireHasher(requester: Asker): Promise<boolean> {
+  #acquireHasher(requester: RequesterKey): Promise<boolean> {
     if (!this.#isBusy) {
       this.#isBusy = true;
       return Promise.resolve(true);

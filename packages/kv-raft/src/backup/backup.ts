@@ -5,18 +5,18 @@
 import type { Logger, Prng } from '@corral/kit';
 import { defaultPeerUrls } from '../bootstrap/force-new-cluster.js';
 import { createMember, inspectDataDir } from '../disk/data-dir.js';
-import type { DataDirOptions, MemberFolders } from '../disk/data-dir.js';
+import type { DataDirOptions, MemberDirs } from '../disk/data-dir.js';
 import { DiskError } from '../disk/errors.js';
-import { holdDataDir } from '../disk/hold.js';
+import { acquireDataDir } from '../disk/hold.js';
 import { readMember } from '../disk/read-member.js';
 import type { Identity } from '../disk/storage.js';
 import { createFromEtcd } from '../etcd-data/new-member.js';
 import { isEtcdData } from '../etcd-data/recognise.js';
-import { nameOf, readEtcdData } from '../etcd-data/state.js';
+import { formatEtcdName, readEtcdData } from '../etcd-data/state.js';
 
 export type BackupOptions = Omit<DataDirOptions, 'dataDir' | 'walDir'> & {
-  readonly from: MemberFolders;
-  readonly to: MemberFolders;
+  readonly from: MemberDirs;
+  readonly to: MemberDirs;
   /** Generates the new cluster and member IDs. */
   readonly prng: Prng;
 };
@@ -46,7 +46,7 @@ export async function backUp(options: BackupOptions): Promise<BackupResult> {
   const entriesAfterSnapshot = entries.filter(({ index }) => index > snapshotIndex);
   const target = { ...options, ...to, walDir: to.walDir };
   // An injected file system is not shared with other processes, so it needs no lock.
-  const lock = fs === undefined ? await holdDataDir(target) : undefined;
+  const lock = fs === undefined ? await acquireDataDir(target) : undefined;
   try {
     requireEmptyDataDir(to.dataDir);
     await createMember(target, {
@@ -69,10 +69,10 @@ async function backUpEtcd(options: BackupOptions): Promise<BackupResult> {
   const token = `backup ${data.memberId} ${prng.next()}`;
   const newMember = { peerUrls: defaultPeerUrls, token };
   const target = { ...options, ...to, walDir: to.walDir };
-  const lock = await holdDataDir(target);
+  const lock = await acquireDataDir(target);
   const identity = await createFromEtcd(target, data, newMember).finally(() => lock.release());
   logger.info(
-    `backed up the data of a real ${nameOf(data)}: to start from the backup, use ` +
+    `backed up the data of a real ${formatEtcdName(data)}: to start from the backup, use ` +
       '--force-new-cluster',
     {
       from: from.dataDir,
@@ -93,7 +93,7 @@ export async function backUpNewest({
   from,
   ...options
 }: Omit<BackupOptions, 'from' | 'fs'> & {
-  readonly from: readonly [MemberFolders, ...MemberFolders[]];
+  readonly from: readonly [MemberDirs, ...MemberDirs[]];
 }): Promise<BackupResult> {
   let [newest] = from;
   if (from.length === 1) return backUp({ ...options, from: newest });
@@ -110,7 +110,7 @@ export async function backUpNewest({
   return backUp({ ...options, from: newest });
 }
 
-async function readLastLogPosition(from: MemberFolders, logger: Logger): Promise<LogPosition> {
+async function readLastLogPosition(from: MemberDirs, logger: Logger): Promise<LogPosition> {
   const { snapshot, entries } = await readMember({ from }, logger);
   return entries.at(-1) ?? snapshot?.meta ?? { index: 0, term: 0 };
 }

@@ -24,7 +24,7 @@ export async function forceNewCluster(
   logger: Logger,
   peerUrls: readonly string[] = defaultPeerUrls,
 ): Promise<RecoveredState> {
-  const { state, appended } = standalone(
+  const { state, appended } = toSingleMemberState(
     recovered,
     readSnapshotMemberIds(recovered.snapshot),
     peerUrls,
@@ -50,7 +50,7 @@ export async function forceNewCluster(
  * after the response to the client, so they may include an acknowledged write. `snapshotMemberIds`
  * lists the members in the snapshot's state machine, which may include members that are not voters.
  */
-export function standalone(
+export function toSingleMemberState(
   recovered: RecoveredState,
   snapshotMemberIds: readonly NodeId[] = [],
   peerUrls: readonly string[] = defaultPeerUrls,
@@ -93,7 +93,7 @@ export function standalone(
 function readSnapshotMemberIds(snapshot: RecoveredState['snapshot']): readonly NodeId[] {
   if (snapshot === undefined) return [];
   const machine = new V2Machine(() => undefined);
-  machine.restore(new StateReader(snapshot.chunks).first());
+  machine.restore(new StateReader(snapshot.chunks).firstSection());
   return machine.members.list().map(({ id }) => id);
 }
 

@@ -1,11 +1,11 @@
 // Plans how a member joins a running cluster that has already added it, and checks that a member of
 // a new cluster has not been bootstrapped before.
 import { fetchCluster } from '@corral/etcd-client';
-import type { Dialling } from '@corral/kit';
+import type { DialOptions } from '@corral/kit';
 import { BootstrapError } from '@corral/server-kit';
 import type { ServerConfig } from '../config/config.js';
 import type { BootstrapPlan } from './plan.js';
-import { bootstrappedBefore } from '../member/ids.js';
+import { alreadyBootstrappedError } from '../member/ids.js';
 
 const joinTimeoutMs = 10_000;
 const checkTimeoutMs = 1_000;
@@ -13,7 +13,7 @@ const checkTimeoutMs = 1_000;
 /** Handles --initial-cluster-state existing. Throws BootstrapError (E_JOIN) with etcd's messages. */
 export async function planJoin(
   config: ServerConfig,
-  dialOptions: Dialling,
+  dialOptions: DialOptions,
 ): Promise<BootstrapPlan & { readonly kind: 'join' }> {
   if (config.discovery !== undefined) {
     throw new BootstrapError(
@@ -71,7 +71,7 @@ export async function planJoin(
         `add ${name} ${localPeerUrls[0] ?? ''}`,
     );
   }
-  if (self.clientUrls.length > 0) throw bootstrappedBefore(self.id);
+  if (self.clientUrls.length > 0) throw alreadyBootstrappedError(self.id);
   return { kind: 'join', clusterId: remoteCluster.clusterId, memberId: self.id, members };
 }
 
@@ -79,9 +79,9 @@ export async function planJoin(
  * Asks the other members of a new cluster whether this member has run before. A member that lost
  * its data must not rejoin under the same ID, or it could vote twice in one term.
  */
-export async function refuseIfBootstrapped(
+export async function rejectIfBootstrapped(
   plan: BootstrapPlan & { readonly kind: 'new' },
-  dialOptions: Dialling,
+  dialOptions: DialOptions,
 ): Promise<void> {
   const otherPeerUrls = plan.members
     .filter((member) => member.id !== plan.memberId)
@@ -93,5 +93,5 @@ export async function refuseIfBootstrapped(
   });
   const self = remoteCluster?.members.find((member) => member.id === plan.memberId);
   if (self === undefined || self.clientUrls.length === 0) return;
-  throw bootstrappedBefore(plan.memberId);
+  throw alreadyBootstrappedError(plan.memberId);
 }

@@ -37,7 +37,7 @@ export function planNewCluster(
   token: string,
 ): BootstrapPlan & { readonly kind: 'new' } {
   const localPeerUrls = checkLocalPeerUrls(config, cluster);
-  const members = membersOf(cluster, token);
+  const members = toBootstrapMembers(cluster, token);
   const ids = members.map((member) => member.id);
   return {
     kind: 'new',
@@ -48,7 +48,7 @@ export function planNewCluster(
 }
 
 /** Returns the members of an initial cluster, sorted by ID. Throws BootstrapError if a URL appears twice. */
-export function membersOf(
+export function toBootstrapMembers(
   cluster: ReadonlyMap<string, readonly string[]>,
   token: string,
 ): BootstrapMember[] {

@@ -2,24 +2,24 @@
 // imported on demand, because a restarting member needs none of it.
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Dialling, Logger } from '@corral/kit';
+import type { DialOptions, Logger } from '@corral/kit';
 import {
   BootstrapError,
   discoveryOptions,
   discoveryStateFile,
-  initialClusterOf,
-  namesOf,
+  lookUpInitialCluster,
+  getDnsResolver,
 } from '@corral/server-kit';
 import type { ServerConfig } from '../config/config.js';
 import { memberId } from '../member/ids.js';
 import type { StartOptions } from './start-options.js';
-import { membersOf, planNewCluster } from './plan.js';
+import { toBootstrapMembers, planNewCluster } from './plan.js';
 import type { BootstrapPlan } from './plan.js';
 
 /** Returns the bootstrap plan for a member that has no log yet. Throws BootstrapError. */
 export async function resolveBootstrap(
   options: StartOptions,
-  dialOptions: Dialling,
+  dialOptions: DialOptions,
 ): Promise<BootstrapPlan> {
   const { logger } = options;
   const config = await resolveInitialCluster(options);
@@ -30,8 +30,8 @@ export async function resolveBootstrap(
   if (config.discovery === undefined) {
     const plan = planNewCluster(config, config.initialCluster, config.initialClusterToken);
     if (plan.members.length > 1) {
-      const { refuseIfBootstrapped } = await import('./join.js');
-      await refuseIfBootstrapped(plan, dialOptions);
+      const { rejectIfBootstrapped } = await import('./join.js');
+      await rejectIfBootstrapped(plan, dialOptions);
     }
     return plan;
   }
@@ -40,7 +40,7 @@ export async function resolveBootstrap(
   const id = memberId(config.initialAdvertisePeerUrls, config.discovery);
   const result = await joinDiscovery(discoveryOptions(options, config.discovery), id);
   if (result.kind === 'cluster') {
-    membersOf(result.cluster, config.discovery);
+    toBootstrapMembers(result.cluster, config.discovery);
     return planNewCluster(config, result.cluster, config.discovery);
   }
   if (config.discoveryFallback === 'exit') {
@@ -60,7 +60,7 @@ export async function resolveBootstrap(
  * entry's URLs replace them.
  */
 async function resolveInitialCluster(options: StartOptions): Promise<ServerConfig> {
-  const config = { ...options.config, initialCluster: await initialClusterOf(options) };
+  const config = { ...options.config, initialCluster: await lookUpInitialCluster(options) };
   const { name, initialCluster, initialAdvertisePeerUrls: advertised } = config;
   const listedUrls = initialCluster.get(name);
   if (config.discoverySrv !== undefined && listedUrls === undefined) {
@@ -73,8 +73,12 @@ async function resolveInitialCluster(options: StartOptions): Promise<ServerConfi
   const urlsKey = (urls: readonly string[]): string => [...urls].sort().join();
   if (config.discovery !== undefined || listedUrls === undefined) return config;
   if (urlsKey(listedUrls) === urlsKey(advertised)) return config;
-  const { sameAddresses } = await import('@corral/server-kit/srv');
-  const haveSameAddresses = await sameAddresses(listedUrls, advertised, await namesOf(options));
+  const { resolveToSameAddresses } = await import('@corral/server-kit/srv');
+  const haveSameAddresses = await resolveToSameAddresses(
+    listedUrls,
+    advertised,
+    await getDnsResolver(options),
+  );
   return haveSameAddresses ? { ...config, initialAdvertisePeerUrls: listedUrls } : config;
 }
 

@@ -2,7 +2,7 @@
 import type { Logger } from '@corral/kit';
 import type { LogPackage, ServerContext } from '@corral/server-kit';
 import type { ServerConfig } from '../config/config.js';
-import type { MemberFolders } from '../disk/data-dir.js';
+import type { MemberDirs } from '../disk/data-dir.js';
 import type { Backend } from '../member/backend.js';
 
 /** Transfers leadership, responds to in-flight requests within `graceMs`, and shuts the member down. */
@@ -25,5 +25,5 @@ export type StartOptions = ServerContext & {
    * Called when this member is removed from the cluster. `dirs` holds the data directories that
    * were chosen at startup.
    */
-  readonly onRemoved: (dirs: MemberFolders) => void;
+  readonly onRemoved: (dirs: MemberDirs) => void;
 };

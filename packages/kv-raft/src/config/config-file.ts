@@ -5,7 +5,7 @@
 import { nearestName } from '@corral/kit';
 import { parseDocument } from 'yaml';
 import { Refused } from '@corral/server-kit';
-import type { ConfigFile, Given, Flag, Program } from '@corral/server-kit';
+import type { ConfigFile, FlagValue, Flag, Program } from '@corral/server-kit';
 
 /** Maps each `section.key` to the flag that it sets. */
 const flagsBySectionKey: ReadonlyMap<string, string> = new Map([
@@ -67,7 +67,7 @@ export function readConfigFile(program: Program, path: string, content: unknown)
   if (typeof content !== 'object' || Array.isArray(content)) {
     throw new Refused(1, `${path} is not a YAML mapping: write one NAME: VALUE per line`);
   }
-  const values = new Map<string, Given>();
+  const values = new Map<string, FlagValue>();
   const warnings: string[] = [];
   const flags = new Map(
     program.flags.flatMap((flag) =>

@@ -2,7 +2,7 @@
 // and exit code. There are three steps: collect (flags override environment variables, which
 // override defaults), convert and check. Error messages match etcd 2.3.8.
 import { parseGoBoolean } from '@corral/kit';
-import { readProxy } from '@corral/proxy/flags';
+import { readProxySettings } from '@corral/proxy/flags';
 import {
   Refused,
   checkBootstrapFlags,
@@ -11,12 +11,12 @@ import {
   readInitialCluster,
   readListening,
   readLogging,
-  saidOf,
-  settingsIn,
-  verifying,
+  peekFlag,
+  createSettings,
+  flagVerificationError,
 } from '@corral/server-kit';
 import type {
-  Collected,
+  CollectedFlags,
   ConfigFile,
   Environment,
   FlagsResult,
@@ -24,9 +24,9 @@ import type {
   Settings,
 } from '@corral/server-kit';
 import type { RequestLimits } from './limits.js';
-import { historyMax } from './limits.js';
+import { defaultWatchHistory } from './limits.js';
 import { changedFeatures, features, readFeatures } from './features.js';
-import { etcd2, etcd2WithV3, withDefaultsOfEtcd } from './flags.js';
+import { etcd2, etcd2WithV3, withEtcd3Defaults } from './flags.js';
 import { readV3Settings } from './v3-settings.js';
 
 /** The server configuration. Its fields are declared by the `read…` functions below, one group each. */
@@ -63,16 +63,16 @@ function selectProgramVariant(
   environment: Environment,
 ): Program {
   if (program !== etcd2) return program;
-  const flagValue = (name: string): string => saidOf(name, etcd2WithV3, args, environment) ?? '';
+  const flagValue = (name: string): string => peekFlag(name, etcd2WithV3, args, environment) ?? '';
   const apiVariant = parseGoBoolean(flagValue('enable-v3')) === true ? etcd2WithV3 : etcd2;
-  return flagValue('defaults') === '3.6' ? withDefaultsOfEtcd(apiVariant) : apiVariant;
+  return flagValue('defaults') === '3.6' ? withEtcd3Defaults(apiVariant) : apiVariant;
 }
 
 /**
  * Returns notices about feature gates that have no effect in Corral. Throws `Refused` for
  * unsupported or conflicting gates.
  */
-function checkFeatureGates({ values, given }: Collected): readonly string[] {
+function checkFeatureGates({ values, given }: CollectedFlags): readonly string[] {
   const text = values.get('feature-gates') ?? '';
   const requestedGates = readFeatures(text);
   const legacyFlagFeatures = features.filter(({ formerly = '' }) => given.has(formerly));
@@ -102,15 +102,15 @@ function checkFeatureGates({ values, given }: Collected): readonly string[] {
 }
 
 /** Converts the collected values to typed settings. Some of the steps append to `warnings`. */
-function convert(program: Program, collected: Collected) {
-  const settings = settingsIn(collected);
+function convert(program: Program, collected: CollectedFlags) {
+  const settings = createSettings(collected);
   const warnings = [...collected.warnings];
   return {
     ...readStorage(settings, warnings),
     ...readLogging(settings, warnings),
     ...readListening(settings, program, warnings),
     ...readClustering(settings, program),
-    ...readProxy(settings),
+    ...readProxySettings(settings),
     ...readApis(settings, program),
     ...readProcess(settings),
     limits: readLimits(settings),
@@ -213,39 +213,41 @@ function readLimits({ number }: Settings): RequestLimits {
   };
 }
 
-function check({ given }: Collected, config: ServerConfig): void {
+function check({ given }: CollectedFlags, config: ServerConfig): void {
   checkCorralFlags(config);
   const { heartbeatMs, electionMs, discovery, discoveryFallback, proxy } = config;
   checkBootstrapFlags(given, config);
   const mayFallBack = discovery !== undefined && discoveryFallback === 'proxy';
   const mustAdvertise = proxy === 'off' && !mayFallBack;
   if (given.has('listen-client-urls') && !given.has('advertise-client-urls') && mustAdvertise) {
-    throw verifying(
+    throw flagVerificationError(
       '-advertise-client-urls is required when -listen-client-urls is set explicitly',
       '\nWhen listening on specific address(es), this etcd process must advertise accessible ' +
         'url(s) to each connected client.',
     );
   }
-  if (heartbeatMs < 1) throw verifying('-heartbeat-interval must be >0 (set to 0ms)');
+  if (heartbeatMs < 1) throw flagVerificationError('-heartbeat-interval must be >0 (set to 0ms)');
   if (5 * heartbeatMs > electionMs) {
-    throw verifying(
+    throw flagVerificationError(
       `-election-timeout[${electionMs}ms] should be at least as 5 times as ` +
         `-heartbeat-interval[${heartbeatMs}ms]`,
     );
   }
   if (electionMs > 50_000) {
-    throw verifying(
+    throw flagVerificationError(
       `-election-timeout[${electionMs}ms] is too long, and should be set less than 50000ms`,
     );
   }
 }
 
 function checkCorralFlags({ watchHistory, removedExitCode }: ServerConfig): void {
-  if (watchHistory < historyMax) {
-    throw verifying(`-watch-history[${watchHistory}] must be at least ${historyMax}, as in etcd`);
+  if (watchHistory < defaultWatchHistory) {
+    throw flagVerificationError(
+      `-watch-history[${watchHistory}] must be at least ${defaultWatchHistory}, as in etcd`,
+    );
   }
   if (removedExitCode > 255) {
-    throw verifying(`-removed-exit-code[${removedExitCode}] must be between 0 and 255`);
+    throw flagVerificationError(`-removed-exit-code[${removedExitCode}] must be between 0 and 255`);
   }
 }
 
@@ -253,7 +255,7 @@ function checkCorralFlags({ watchHistory, removedExitCode }: ServerConfig): void
  * Formats the effective settings as the lines that operators look for in etcd's log. (etcd 2.3,
  * etcdserver/server.go)
  */
-export function settingsOf(config: ServerConfig): readonly string[] {
+export function formatSettingsForLog(config: ServerConfig): readonly string[] {
   return [
     `name = ${config.name}`,
     `data dir = ${config.dataDir}`,

@@ -5,7 +5,7 @@ import { nearestName, parseGoBoolean } from '@corral/kit';
 export type Feature = {
   readonly name: string;
   /** Whether the feature is enabled by default. */
-  readonly isOn: boolean;
+  readonly isOnByDefault: boolean;
   readonly stage: 'Alpha' | 'Beta';
   /** The equivalent flag in etcd 3.5. */
   readonly formerly?: string;
@@ -14,7 +14,7 @@ export type Feature = {
   readonly missing?: string;
 };
 
-export const checksItself =
+export const corruptCheckReason =
   'each member verifies the checksums of its own files. To compare members, run etcdctl ' +
   'endpoint hashkv';
 const leaseCheckpointReason = 'a new leader always knows the remaining TTL of each lease';
@@ -25,49 +25,49 @@ const noDatabaseReason =
 export const features: readonly Feature[] = [
   {
     name: 'InitialCorruptCheck',
-    isOn: false,
+    isOnByDefault: false,
     stage: 'Alpha',
     formerly: 'experimental-initial-corrupt-check',
-    idle: checksItself,
+    idle: corruptCheckReason,
   },
   {
     name: 'CompactHashCheck',
-    isOn: false,
+    isOnByDefault: false,
     stage: 'Alpha',
     formerly: 'experimental-compact-hash-check-enabled',
-    idle: checksItself,
+    idle: corruptCheckReason,
   },
   {
     name: 'LeaseCheckpoint',
-    isOn: false,
+    isOnByDefault: false,
     stage: 'Alpha',
     formerly: 'experimental-enable-lease-checkpoint',
     idle: leaseCheckpointReason,
   },
   {
     name: 'LeaseCheckpointPersist',
-    isOn: false,
+    isOnByDefault: false,
     stage: 'Alpha',
     formerly: 'experimental-enable-lease-checkpoint-persist',
     idle: leaseCheckpointReason,
   },
   {
     name: 'StopGRPCServiceOnDefrag',
-    isOn: false,
+    isOnByDefault: false,
     stage: 'Alpha',
     formerly: 'experimental-stop-grpc-service-on-defrag',
     idle: noDatabaseReason,
   },
   {
     name: 'TxnModeWriteWithSharedBuffer',
-    isOn: true,
+    isOnByDefault: true,
     stage: 'Beta',
     formerly: 'experimental-txn-mode-write-with-shared-buffer',
     idle: noDatabaseReason,
   },
   {
     name: 'SetMemberLocalAddr',
-    isOn: false,
+    isOnByDefault: false,
     stage: 'Alpha',
     missing: 'the operating system chooses the source address of peer connections',
   },
@@ -111,7 +111,7 @@ export function readFeatures(text: string): ReadonlyMap<string, boolean> {
 /** Returns the names of the enabled features. `flagValue` returns the value of a flag, or '' if it is not set. */
 export function enabledFeatures(flagValue: (flag: string) => string): ReadonlySet<string> {
   const requestedGates = readFeatures(flagValue('feature-gates'));
-  const isOn = ({ name, formerly, isOn: isOnByDefault }: Feature): boolean =>
+  const isOn = ({ name, formerly, isOnByDefault }: Feature): boolean =>
     requestedGates.get(name) ??
     parseGoBoolean(formerly === undefined ? '' : flagValue(formerly)) ??
     isOnByDefault;
@@ -122,7 +122,7 @@ export function enabledFeatures(flagValue: (flag: string) => string): ReadonlySe
 export function changedFeatures(text: string): readonly (Feature & { readonly value: boolean })[] {
   const requestedGates = readFeatures(text);
   return features.flatMap((feature) => {
-    const value = requestedGates.get(feature.name) ?? feature.isOn;
-    return value === feature.isOn ? [] : [{ ...feature, value }];
+    const value = requestedGates.get(feature.name) ?? feature.isOnByDefault;
+    return value === feature.isOnByDefault ? [] : [{ ...feature, value }];
   });
 }

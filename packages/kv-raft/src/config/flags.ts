@@ -3,7 +3,7 @@
 import { proxyFlags } from '@corral/proxy/flags';
 import type { Flag, FlagKind, Program } from '@corral/server-kit';
 import { failovers } from './failover.js';
-import { checksItself, featureNames, features, readFeatures } from './features.js';
+import { corruptCheckReason, featureNames, features, readFeatures } from './features.js';
 import { serverVersion, v3ServerVersion } from './version.js';
 
 const defaultPeerUrl = 'http://localhost:2380';
@@ -424,7 +424,7 @@ const newerFlags = group('newer', [
     'maximum number of learners; use the same value on all members',
   ),
   ...noEffectFlags(
-    checksItself,
+    corruptCheckReason,
     ['corrupt-check-time', 'duration', '0s', 'interval between corruption checks'],
     ['compact-hash-check-time', 'duration', '1m', 'interval between compaction hash checks'],
   ),
@@ -495,13 +495,19 @@ const newerFlags = group('newer', [
 ]);
 
 const olderFlags = group('older', [
-  ...features.flatMap(({ name, formerly, isOn, idle: reason }) =>
+  ...features.flatMap(({ name, formerly, isOnByDefault, idle: reason }) =>
     formerly === undefined
       ? []
       : [
-          flag(formerly, 'boolean', String(isOn), `etcd 3.5 flag for the feature gate ${name}`, {
-            ...(reason === undefined ? {} : { idle: reason }),
-          }),
+          flag(
+            formerly,
+            'boolean',
+            String(isOnByDefault),
+            `etcd 3.5 flag for the feature gate ${name}`,
+            {
+              ...(reason === undefined ? {} : { idle: reason }),
+            },
+          ),
         ],
   ),
   flag(
@@ -810,7 +816,7 @@ export const etcd2WithV3: Program = {
 };
 
 /** Returns a variant of `etcd2` that behaves like `etcd` toward clients but keeps its own command line. */
-export function withDefaultsOfEtcd(program: Program): Program {
+export function withEtcd3Defaults(program: Program): Program {
   const strictFlags = etcd.flags.filter(({ name }) => name in etcd2LenientDefaults);
   const flags = program.flags.map(
     (definition) => strictFlags.find(({ name }) => name === definition.name) ?? definition,

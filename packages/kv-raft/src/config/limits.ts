@@ -1,7 +1,7 @@
 // Configurable limits on the requests that a member accepts and the data that it retains.
 
 /** The default and minimum size of the watch history, in events (-watch-history). */
-export const historyMax = 1_000;
+export const defaultWatchHistory = 1_000;
 
 /** Request limits that are stricter than etcd's built-in ones (-limit-*). 0 means no extra limit. */
 export const noLimits = {

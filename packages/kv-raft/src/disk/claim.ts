@@ -6,13 +6,19 @@ import { readFileSync, readlinkSync, rmSync, symlinkSync, writeFileSync } from '
 import { basename, join } from 'node:path';
 import { systemErrorCode } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
-import { inUseError, lacksLinks, takenOverError } from './errors.js';
+import { inUseError, isLinkUnsupported, takenOverError } from './errors.js';
 import type { DiskError } from './errors.js';
-import { beatMs, nameOfProcess, pidOf, showLife, showsLife } from './signs-of-life.js';
-import type { Sign } from './signs-of-life.js';
+import {
+  heartbeatIntervalMs,
+  describeMarkerOwner,
+  parseMarkerPid,
+  createLivenessMarker,
+  isMarkerAlive,
+} from './signs-of-life.js';
+import type { LivenessMarker } from './signs-of-life.js';
 
 export type ClaimOptions = {
-  readonly folder: string;
+  readonly dir: string;
   readonly pid: number;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -36,13 +42,13 @@ export type Claim = {
  * Claims `options.dir` until `release` is called or the process exits. Rejects with
  * E_DATA_DIR_LOCKED if another process holds it.
  */
-export async function claimFolder(prefix: string, options: ClaimOptions): Promise<Claim> {
-  const marker = await showLife(prefix, options);
-  const claimPath = join(options.folder, `${prefix}.holder`);
+export async function claimDirectory(prefix: string, options: ClaimOptions): Promise<Claim> {
+  const marker = await createLivenessMarker(prefix, options);
+  const claimPath = join(options.dir, `${prefix}.holder`);
   try {
     await acquire(claimPath, marker.name, options);
   } catch (error) {
-    marker.end();
+    marker.close();
     throw error;
   }
   return monitorClaim(claimPath, marker, options);
@@ -53,24 +59,26 @@ export async function claimFolder(prefix: string, options: ClaimOptions): Promis
  * detects that here. It cannot use its clock to notice the pause, because the clock stops too when
  * the machine is suspended. So `confirm` checks the claim on every call.
  */
-function monitorClaim(claimPath: string, marker: Sign, options: ClaimOptions): Claim {
-  const { folder: dir, clock, onLost } = options;
+function monitorClaim(claimPath: string, marker: LivenessMarker, options: ClaimOptions): Claim {
+  const { dir, clock, onLost } = options;
   let lostError: DiskError | undefined;
   const checkClaim = (): void => {
     if (lostError !== undefined || isHeldBy(claimPath, marker.name)) return;
     lostError = takenOverError(dir);
     onLost?.(lostError);
   };
-  const timer = marker.beats ? clock.every(beatMs, checkClaim, { background: true }) : undefined;
+  const timer = marker.usesHeartbeat
+    ? clock.every(heartbeatIntervalMs, checkClaim, { background: true })
+    : undefined;
   return {
     confirm() {
-      if (marker.beats) checkClaim();
+      if (marker.usesHeartbeat) checkClaim();
       if (lostError !== undefined) throw lostError;
     },
     release() {
       timer?.cancel();
       if (isHeldBy(claimPath, marker.name)) rmSync(claimPath, { force: true });
-      marker.end();
+      marker.close();
     },
   };
 }
@@ -88,16 +96,16 @@ function isHeldBy(claimPath: string, markerName: string): boolean {
  * Removes the liveness marker of a dead holder, to free the disk space that the next holder's
  * marker needs. Rejects with E_DATA_DIR_LOCKED if the holder is alive.
  */
-export async function removeDeadSign(prefix: string, options: ClaimOptions): Promise<void> {
-  const holder = readHolder(join(options.folder, `${prefix}.holder`));
+export async function removeStaleMarker(prefix: string, options: ClaimOptions): Promise<void> {
+  const holder = readHolder(join(options.dir, `${prefix}.holder`));
   if (holder === undefined) return;
   await throwIfAlive(holder, options);
-  rmSync(join(options.folder, holder), { force: true });
+  rmSync(join(options.dir, holder), { force: true });
 }
 
 async function throwIfAlive(holder: string, options: ClaimOptions): Promise<void> {
-  if (await showsLife(holder, options)) {
-    throw inUseError(options.folder, nameOfProcess(holder), pidOf(holder));
+  if (await isMarkerAlive(holder, options)) {
+    throw inUseError(options.dir, describeMarkerOwner(holder), parseMarkerPid(holder));
   }
 }
 
@@ -110,12 +118,12 @@ async function acquire(
     const holder = readHolder(claimPath);
     if (holder === undefined) continue;
     await throwIfAlive(holder, options);
-    const takeoverPath = join(options.folder, `${holder}.next`);
+    const takeoverPath = join(options.dir, `${holder}.next`);
     await acquire(takeoverPath, markerName, options);
     try {
       // Another process may have taken over the claim first.
       if (readHolder(claimPath) !== holder) continue;
-      rmSync(join(options.folder, holder), { force: true });
+      rmSync(join(options.dir, holder), { force: true });
       rmSync(claimPath, { force: true });
     } finally {
       rmSync(takeoverPath, { force: true });
@@ -133,7 +141,7 @@ function tryCreateClaim(claimPath: string, markerName: string): boolean {
     return true;
   } catch (error) {
     if (systemErrorCode(error) === 'EEXIST') return false;
-    if (!lacksLinks(error)) throw error;
+    if (!isLinkUnsupported(error)) throw error;
   }
   // Fall back to a regular file if the file system has no symlinks.
   try {

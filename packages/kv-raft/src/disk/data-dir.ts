@@ -5,20 +5,25 @@ import { dirname, join } from 'node:path';
 import { errorMessage, systemErrorCode } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import type { Entry, HardState, SnapshotMeta } from '@corral/raft';
-import { keptBytesMax, keptEntries } from './storage.js';
+import { catchUpBytesMax, catchUpEntries } from './storage.js';
 import type { Identity, RecoveredState, StorageMetrics } from './storage.js';
 import { lockDirectory, lockName } from './dir-lock.js';
-import type { DiskFs, ReadingFs } from './disk-fs.js';
+import type { DiskFs, ReaderFs } from './disk-fs.js';
 import { realDiskFs } from './disk-fs.js';
-import { DiskError, accessError, beginAnew, lacksSpace } from './errors.js';
+import { DiskError, accessError, replaceMemberAdvice, isOutOfSpace } from './errors.js';
 import { FileStorage } from './file-storage.js';
 import { encodeBatch, encodeRecord, recordType } from './record.js';
 import { replayLog } from './replay.js';
 import type { Replay } from './replay.js';
 import { Reserve } from './reserve.js';
-import { encodeSegmentHead, parseSegmentName, segmentName } from './segment.js';
-import { levelOfEntries, levelOfSnapshot, entryLevel, firstWithV3 } from './entry-level.js';
-import { hasSections } from './state-snapshot.js';
+import { encodeSegmentHeader, parseSegmentName, segmentName } from './segment.js';
+import {
+  requiredLevelForEntries,
+  requiredLevelForSnapshot,
+  entryLevel,
+  firstVersionWithV3,
+} from './entry-level.js';
+import { hasExtraSections } from './state-snapshot.js';
 import {
   createSnapshotFile,
   parseSnapshotName,
@@ -29,9 +34,9 @@ import { Wal } from './wal.js';
 import type { WalOptions } from './wal.js';
 
 /** A member's directories. `walDir` (--wal-dir) overrides the WAL location, which defaults to member/wal. */
-export type MemberFolders = { readonly dataDir: string; readonly walDir?: string | undefined };
+export type MemberDirs = { readonly dataDir: string; readonly walDir?: string | undefined };
 
-export type DataDirOptions = MemberFolders & {
+export type DataDirOptions = MemberDirs & {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly pid: number;
@@ -52,14 +57,14 @@ const defaultSegmentBytes = 8 * 1024 * 1024;
 /** The first segment is small, so that a new member can serve requests without first preallocating 8 MiB. */
 const firstSegmentBytesMax = 256 * 1024;
 const defaultReserveBytes = 4 * 1024 * 1024;
-export const spaceLookMs = 1_000;
-const retentionLimits = { entriesMax: keptEntries, bytesMax: keptBytesMax };
+export const spacePollIntervalMs = 1_000;
+const retentionLimits = { entriesMax: catchUpEntries, bytesMax: catchUpBytesMax };
 
 /**
  * Older versions that cannot read this log format list the files that they do not recognize before
  * they reject the directory. This file's name tells the user which version to run.
  */
-const versionMarkerName = `needs-corral-${firstWithV3}`;
+const versionMarkerName = `needs-corral-${firstVersionWithV3}`;
 
 /** Classifies a data directory by its subdirectories. A missing directory counts as empty. */
 export function inspectDataDir(dataDir: string): {
@@ -140,7 +145,7 @@ async function buildMember(options: DataDirOptions, member: NewMember): Promise<
   const tempDir = join(dataDir, 'member.tmp');
   await fs.remove(tempDir);
   await fs.makeDirectory(join(tempDir, 'snap'));
-  let format = levelOfEntries(member.entries);
+  let format = requiredLevelForEntries(member.entries);
   const walDir = options.walDir ?? join(tempDir, 'wal');
   await fs.makeDirectory(walDir);
   if (options.walDir !== undefined) await rejectForeignLog(fs, options.walDir, member);
@@ -149,15 +154,9 @@ async function buildMember(options: DataDirOptions, member: NewMember): Promise<
   if (snapshot !== undefined) {
     const { meta, chunks } = snapshot;
     const snapDir = join(tempDir, 'snap');
-    const writer = await createSnapshotFile({
-      fs,
-      folder: snapDir,
-      identity,
-      meta,
-      token: 'first',
-    });
+    const writer = await createSnapshotFile({ fs, dir: snapDir, identity, meta, token: 'first' });
     for (const chunk of chunks) {
-      format = Math.max(format, levelOfSnapshot(meta, hasSections(chunk)));
+      format = Math.max(format, requiredLevelForSnapshot(meta, hasExtraSections(chunk)));
       await writer.write(chunk);
     }
     await writer.finish();
@@ -172,7 +171,7 @@ async function buildMember(options: DataDirOptions, member: NewMember): Promise<
   const tempPath = join(walDir, 'first.tmp');
   await fs.remove(tempPath);
   const file = await fs.open(tempPath, 'create');
-  const initialBytes = Buffer.concat([encodeSegmentHead(header), bytes]);
+  const initialBytes = Buffer.concat([encodeSegmentHeader(header), bytes]);
   const fileSize = Math.max(initialBytes.length, preallocatedBytes);
   await file.writeAt(
     Buffer.concat([initialBytes, Buffer.alloc(fileSize - initialBytes.length)]),
@@ -238,13 +237,13 @@ export async function openMember(
       return await openFiles({ ...options, reserveBytes }, reserve, release);
     } catch (error) {
       if (error instanceof DiskError) throw error;
-      if (!lacksSpace(error)) throw accessError('read', dataDir, error);
+      if (!isOutOfSpace(error)) throw accessError('read', dataDir, error);
     }
     // Startup also writes to disk, so free the reserved space and retry.
     if (await reserve.release()) continue;
     if (!hasWarned)
       logger.warn('disk is full: the member will start when space is available', { dataDir });
-    await clock.sleep(spaceLookMs);
+    await clock.sleep(spacePollIntervalMs);
   }
 }
 
@@ -258,11 +257,7 @@ async function openFiles(
   const memberDir = join(dataDir, 'member');
   const walDir = options.walDir ?? join(memberDir, 'wal');
   const snapDir = join(memberDir, 'snap');
-  const { replay, snapshot, entries } = await readFiles(
-    fs,
-    { folder: walDir, snapFolder: snapDir },
-    logger,
-  );
+  const { replay, snapshot, entries } = await readFiles(fs, { walDir, snapDir }, logger);
   const { identity, tail, hardState, markers, segments } = replay;
   const snapshotIndex = snapshot?.meta.index ?? 0;
   // The previous process may have been killed before it synced these directories, and a file
@@ -275,10 +270,10 @@ async function openFiles(
   let storage: FileStorage | undefined = undefined;
   const wal = new Wal({
     fs,
-    folder: walDir,
+    dir: walDir,
     identity,
     format: replay.format,
-    beforeNewer: () => writeVersionMarker(fs, dataDir),
+    beforeFormatUpgrade: () => writeVersionMarker(fs, dataDir),
     clock,
     segmentBytes,
     ...lastSegment,
@@ -297,7 +292,7 @@ async function openFiles(
   storage = new FileStorage({
     fs,
     wal,
-    snapFolder: snapDir,
+    snapDir,
     identity,
     clock,
     logger,
@@ -320,18 +315,18 @@ async function openFiles(
 /** Reads the log and the snapshot that it continues from, and cleans up any partial writes left by a crash. */
 async function readFiles(
   fs: DiskFs,
-  { folder: walDir, snapFolder: snapDir }: { readonly folder: string; readonly snapFolder: string },
+  { walDir, snapDir }: { readonly walDir: string; readonly snapDir: string },
   logger: Logger,
 ): Promise<Pick<RecoveredState, 'snapshot' | 'entries'> & { readonly replay: Replay }> {
   const newestIndex = await newestSnapshotIndex(fs, snapDir);
   let replay = await replayLog(fs, walDir, newestIndex);
   if (replay.torn !== undefined) await clearTornTail(fs, replay.torn, logger);
   await removeTempFiles(fs, snapDir);
-  let snapshot = await newestSnapshot(fs, snapDir, replay, logger);
+  let snapshot = await loadNewestSnapshot(fs, snapDir, replay, logger);
   if ((snapshot?.meta.index ?? 0) < newestIndex) {
     // The newest snapshot is unusable, and an older one needs more of the log.
     replay = await replayLog(fs, walDir);
-    snapshot = await newestSnapshot(fs, snapDir, replay, logger);
+    snapshot = await loadNewestSnapshot(fs, snapDir, replay, logger);
   }
   if (snapshot === undefined && replay.entries.baseIndex > 0)
     throw snapshotMissingError(walDir, snapDir, replay);
@@ -380,7 +375,7 @@ function snapshotMissingError(walDir: string, snapDir: string, replay: Replay): 
     'E_SNAPSHOT_MISSING',
     `the log in ${walDir} starts at entry ${replay.entries.baseIndex + 1} and no valid ` +
       `snapshot in ${snapDir} covers the earlier entries. This member cannot start: ` +
-      `remove it ${beginAnew}`,
+      `remove it ${replaceMemberAdvice}`,
     { details: { folder: walDir, snapFolder: snapDir, baseIndex: replay.entries.baseIndex } },
   );
 }
@@ -415,8 +410,8 @@ async function newestSnapshotIndex(fs: DiskFs, dir: string): Promise<number> {
 }
 
 /** Loads the newest snapshot that is recorded in the WAL, is intact, and is followed by the log without a gap. */
-export async function newestSnapshot(
-  fs: ReadingFs,
+export async function loadNewestSnapshot(
+  fs: ReaderFs,
   dir: string,
   replay: Replay,
   logger: Logger,
@@ -448,7 +443,7 @@ export async function newestSnapshot(
 
 /** Verifies an entire snapshot file, and returns a snapshot that reads its chunks lazily. */
 async function verifySnapshot(
-  fs: ReadingFs,
+  fs: ReaderFs,
   path: string,
   identity: Identity,
 ): Promise<RecoveredState['snapshot']> {

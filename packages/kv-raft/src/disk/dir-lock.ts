@@ -6,7 +6,7 @@
 import { constants, copyFileSync, linkSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemErrorCode } from '@corral/kit';
-import { inUseError, lacksLinks, lacksSpace } from './errors.js';
+import { inUseError, isLinkUnsupported, isOutOfSpace } from './errors.js';
 import type { DiskError } from './errors.js';
 
 export const lockName = '.corral-lock';
@@ -41,7 +41,7 @@ export function lockDirectory(dir: string, pid: number): { release(): void } {
     }
     return lockHandle(path, self);
   } catch (error) {
-    if (!lacksSpace(error)) throw error;
+    if (!isOutOfSpace(error)) throw error;
     // A member must be able to start on a full disk. It then runs without a lock file, but still
     // respects a live holder.
     throwIfHeld(dir, path);
@@ -75,7 +75,7 @@ function linkOrCopy(from: string, to: string): void {
   try {
     linkSync(from, to);
   } catch (error) {
-    if (!lacksLinks(error)) throw error;
+    if (!isLinkUnsupported(error)) throw error;
     // Without hard links, copying is the best fallback, although the file appears before its
     // content is complete.
     copyFileSync(from, to, constants.COPYFILE_EXCL);

@@ -17,7 +17,7 @@ export interface DiskFile {
  * `create` creates a new file (mode 0600) and fails if it exists. `durable` opens an existing file
  * so that each write is on disk when it resolves, as if followed by a sync.
  */
-export type Opening = 'create' | 'existing' | 'durable';
+export type OpenMode = 'create' | 'existing' | 'durable';
 
 /**
  * A file's contents. `used` is the length without trailing zeros, which make up most of a
@@ -26,7 +26,7 @@ export type Opening = 'create' | 'existing' | 'durable';
 export type FileContent = { readonly bytes: Buffer; readonly used: number };
 
 /** The operations needed to read a member's files. */
-export interface ReadingFs {
+export interface ReaderFs {
   open(path: string, mode: 'existing'): Promise<Pick<DiskFile, 'readAt' | 'close'>>;
   readFile(path: string): Promise<FileContent>;
   /** Reads a byte range of a file synchronously. */
@@ -36,9 +36,9 @@ export interface ReadingFs {
   rename(from: string, to: string): Promise<void>;
 }
 
-export interface DiskFs extends ReadingFs {
+export interface DiskFs extends ReaderFs {
   /** Opens for reading and writing. */
-  open(path: string, mode: Opening): Promise<DiskFile>;
+  open(path: string, mode: OpenMode): Promise<DiskFile>;
   remove(path: string): Promise<void>;
   makeDirectory(path: string): Promise<void>;
   copy(from: string, to: string): Promise<void>;
@@ -86,7 +86,7 @@ export const realDiskFs: DiskFs = {
       for (let bytesRead = -1; bytesRead !== 0 && offset < end; offset += bytesRead) {
         bytesRead = (await handle.read(bytes, offset, end - offset, offset)).bytesRead;
       }
-      return contentOf(offset < end ? bytes.subarray(0, offset) : bytes, offset);
+      return toFileContent(offset < end ? bytes.subarray(0, offset) : bytes, offset);
     } finally {
       await handle.close();
     }
@@ -123,7 +123,7 @@ export const realDiskFs: DiskFs = {
 };
 
 /** The caller guarantees that `bytes` contains only zeros after `end`. */
-export function contentOf(bytes: Buffer, end = bytes.length): FileContent {
+export function toFileContent(bytes: Buffer, end = bytes.length): FileContent {
   return { bytes, used: lengthWithoutTrailingZeros(bytes.subarray(0, end)) };
 }
 

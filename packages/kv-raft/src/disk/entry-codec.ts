@@ -73,7 +73,10 @@ export function decodeEntries(block: Buffer): Entry[] {
 }
 
 /** Returns the range of log indexes in a block. Validates the block without creating entries. */
-export function placeOf(block: Buffer): { readonly firstIndex: number; readonly count: number } {
+export function readBlockRange(block: Buffer): {
+  readonly firstIndex: number;
+  readonly count: number;
+} {
   return forEachEntry(block, (_index, _term, kind, start, end) => {
     if (kind === 'membership') decodeChange(block.subarray(start, end));
   });

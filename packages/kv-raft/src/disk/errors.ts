@@ -22,7 +22,7 @@ export class DiskError extends CodedError<DiskErrorCode> {}
  * Recovery advice for a member whose files are unusable. Completes a sentence that starts with
  * "Remove this member".
  */
-export const beginAnew =
+export const replaceMemberAdvice =
   'from the cluster, delete its data directory, and add it again. Copy the directory ' +
   'first: it may contain data that no other member has';
 
@@ -54,12 +54,12 @@ export function takenOverError(dir: string): DiskError {
 }
 
 /** Whether `error` means that the disk is full or the owner's quota is exceeded. */
-export function lacksSpace(error: unknown): boolean {
+export function isOutOfSpace(error: unknown): boolean {
   return ['ENOSPC', 'EDQUOT', 'E_NO_SPACE'].includes(systemErrorCode(error) ?? '');
 }
 
 /** Whether `error` means that the file system does not support this kind of link. */
-export function lacksLinks(error: unknown): boolean {
+export function isLinkUnsupported(error: unknown): boolean {
   return ['EPERM', 'ENOTSUP', 'ENOSYS'].includes(systemErrorCode(error) ?? '');
 }
 

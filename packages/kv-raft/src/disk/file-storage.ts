@@ -12,7 +12,7 @@ import type {
   StorageMetrics,
 } from './storage.js';
 import type { DiskFs } from './disk-fs.js';
-import type { Marker } from './record.js';
+import type { SnapshotMarker } from './record.js';
 import type { Reserve } from './reserve.js';
 import {
   createSnapshotFile,
@@ -21,13 +21,13 @@ import {
   snapshotName,
 } from './snapshots.js';
 import type { Wal } from './wal.js';
-import { levelOfSnapshot } from './entry-level.js';
-import { hasSections } from './state-snapshot.js';
+import { requiredLevelForSnapshot } from './entry-level.js';
+import { hasExtraSections } from './state-snapshot.js';
 
 export type FileStorageOptions = {
   readonly fs: DiskFs;
   readonly wal: Wal;
-  readonly snapFolder: string;
+  readonly snapDir: string;
   readonly identity: Identity;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -35,7 +35,7 @@ export type FileStorageOptions = {
   readonly maxSnapshots: number;
   readonly maxWals: number;
   /** The committed snapshots, as recorded in the WAL. */
-  readonly markers: readonly Marker[];
+  readonly markers: readonly SnapshotMarker[];
   readonly reserve: Reserve;
   readonly release: () => void;
   readonly metrics?: StorageMetrics | undefined;
@@ -79,18 +79,21 @@ export class FileStorage implements Storage {
   }
 
   async createSnapshot(meta: SnapshotMeta): Promise<SnapshotWriter> {
-    const { fs, snapFolder: dir, identity, clock, metrics } = this.#options;
+    const { fs, snapDir: dir, identity, clock, metrics } = this.#options;
     this.#snapshotCounter += 1;
     const startedAt = clock.now();
     const token = String(this.#snapshotCounter);
     const timing = { clock, fsyncs: metrics?.snapshotFsyncs };
-    const writer = await createSnapshotFile({ fs, folder: dir, identity, meta, token, timing });
+    const writer = await createSnapshotFile({ fs, dir, identity, meta, token, timing });
     let isFirstChunk = true;
     return {
       ...writer,
       write: (chunk) => {
         if (isFirstChunk)
-          this.#snapshotLevels.set(snapshotName(meta), levelOfSnapshot(meta, hasSections(chunk)));
+          this.#snapshotLevels.set(
+            snapshotName(meta),
+            requiredLevelForSnapshot(meta, hasExtraSections(chunk)),
+          );
         isFirstChunk = false;
         return writer.write(chunk);
       },
@@ -102,13 +105,13 @@ export class FileStorage implements Storage {
   }
 
   async commitSnapshot(meta: SnapshotMeta): Promise<void> {
-    await this.#options.wal.mark({ index: meta.index, term: meta.term });
+    await this.#options.wal.markSnapshot({ index: meta.index, term: meta.term });
     this.#committedSnapshots.add(snapshotName(meta));
     await this.#purge();
   }
 
   async *readSnapshot(meta: SnapshotMeta): AsyncIterable<Uint8Array> {
-    const { fs, snapFolder: snapDir, identity } = this.#options;
+    const { fs, snapDir, identity } = this.#options;
     const path = join(snapDir, snapshotName(meta));
     for await (const item of readSnapshotFile(fs, path, identity)) {
       if ('chunk' in item) yield item.chunk;
@@ -145,7 +148,7 @@ export class FileStorage implements Storage {
 
   #pollSpace(): void {
     if (this.#reserveFill === undefined) this.#fillReserve();
-    void this.#options.wal.lookForSpace().catch(() => undefined);
+    void this.#options.wal.checkSpace().catch(() => undefined);
   }
 
   async close(): Promise<void> {
@@ -161,7 +164,7 @@ export class FileStorage implements Storage {
    * fallbacks.
    */
   async #purge(): Promise<void> {
-    const { fs, snapFolder: snapDir, maxSnapshots, maxWals, wal, logger } = this.#options;
+    const { fs, snapDir, maxSnapshots, maxWals, wal, logger } = this.#options;
     const files = (await fs.list(snapDir)).flatMap((name) => {
       const parsed = parseSnapshotName(name);
       return parsed === undefined ? [] : [{ name, index: parsed.index }];

@@ -2,13 +2,13 @@
 // visible across containers, and the PID-based lock that older versions know.
 import { mkdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { claimFolder, removeDeadSign } from './claim.js';
+import { claimDirectory, removeStaleMarker } from './claim.js';
 import type { Claim } from './claim.js';
-import { inspectDataDir, lockDataDir, spaceLookMs } from './data-dir.js';
+import { inspectDataDir, lockDataDir, spacePollIntervalMs } from './data-dir.js';
 import type { DataDirOptions } from './data-dir.js';
 import { lockName } from './dir-lock.js';
 import { realDiskFs } from './disk-fs.js';
-import { DiskError, accessError, lacksSpace } from './errors.js';
+import { DiskError, accessError, isOutOfSpace } from './errors.js';
 import { Reserve } from './reserve.js';
 
 type OnLost = (error: DiskError) => void;
@@ -17,7 +17,7 @@ type OnLost = (error: DiskError) => void;
  * Creates the data directory (mode 0700) and locks it, along with a separate WAL directory if there
  * is one. Rejects with DiskError. `onLost` is called if another process takes over the lock.
  */
-export async function holdDataDir(options: DataDirOptions, onLost?: OnLost): Promise<Claim> {
+export async function acquireDataDir(options: DataDirOptions, onLost?: OnLost): Promise<Claim> {
   const { dataDir, clock, logger } = options;
   for (let hasWarned = false; ; hasWarned = true) {
     try {
@@ -25,13 +25,13 @@ export async function holdDataDir(options: DataDirOptions, onLost?: OnLost): Pro
     } catch (error) {
       // On a full disk, an existing member waits for space. Creating a new member or a backup fails
       // instead.
-      const isFull = error instanceof DiskError && lacksSpace(error.cause);
+      const isFull = error instanceof DiskError && isOutOfSpace(error.cause);
       if (!isFull || inspectDataDir(dataDir).content !== 'member') throw error;
     }
     if (await freeSpace(options)) continue;
     if (!hasWarned)
       logger.warn('disk is full: the member will start when space is available', { dataDir });
-    await clock.sleep(spaceLookMs);
+    await clock.sleep(spacePollIntervalMs);
   }
 }
 
@@ -42,7 +42,7 @@ export async function holdDataDir(options: DataDirOptions, onLost?: OnLost): Pro
 async function freeSpace(options: DataDirOptions): Promise<boolean> {
   const { dataDir, walDir = dataDir, fs = realDiskFs } = options;
   for (const dir of new Set([dataDir, walDir])) {
-    await removeDeadSign(lockName, { ...options, folder: dir });
+    await removeStaleMarker(lockName, { ...options, dir });
   }
   return new Reserve(fs, join(dataDir, 'member'), 0).release();
 }
@@ -58,7 +58,7 @@ async function acquireDirs(options: DataDirOptions, onLost?: OnLost): Promise<Cl
   try {
     const dirsByInode = new Map([dataDir, walDir].map((path) => [ensureDir(path), path]));
     for (dir of dirsByInode.values()) {
-      const claim = await claimFolder(lockName, { ...options, folder: dir, onLost });
+      const claim = await claimDirectory(lockName, { ...options, dir, onLost });
       locks.push(claim);
       claims.push(claim);
     }

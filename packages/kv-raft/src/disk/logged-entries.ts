@@ -2,7 +2,7 @@
 // member needs only the last few thousand of several hundred thousand entries, so only those are
 // decoded.
 import type { Entry } from '@corral/raft';
-import { decodeEntries, placeOf, rememberBlock } from './entry-codec.js';
+import { decodeEntries, readBlockRange, rememberBlock } from './entry-codec.js';
 
 type Run = { readonly firstIndex: number; count: number; readonly block: Buffer };
 
@@ -26,7 +26,7 @@ export class LoggedEntries {
   }
 
   /** Discards all entries because a snapshot at `index` replaced the log. */
-  restart(index: number): void {
+  reset(index: number): void {
     this.#baseIndex = index;
     this.#lastIndex = index;
     this.#runs = [];
@@ -34,7 +34,7 @@ export class LoggedEntries {
 
   /** Appends a block, replacing any entries from its first index on. Throws if that would leave a gap. */
   add(block: Buffer): void {
-    const { firstIndex, count } = placeOf(block);
+    const { firstIndex, count } = readBlockRange(block);
     if (firstIndex > this.#lastIndex + 1) {
       throw new Error(`entry ${firstIndex} does not follow ${this.#lastIndex}`);
     }

@@ -2,10 +2,10 @@
 import { join } from 'node:path';
 import { errorMessage, systemErrorCode } from '@corral/kit';
 import type { Logger } from '@corral/kit';
-import { newestSnapshot } from './data-dir.js';
-import type { MemberFolders } from './data-dir.js';
+import { loadNewestSnapshot } from './data-dir.js';
+import type { MemberDirs } from './data-dir.js';
 import { realDiskFs } from './disk-fs.js';
-import type { DiskFs, ReadingFs } from './disk-fs.js';
+import type { DiskFs, ReaderFs } from './disk-fs.js';
 import { DiskError } from './errors.js';
 import { replayLog } from './replay.js';
 import type { RecoveredState } from './storage.js';
@@ -15,7 +15,7 @@ const attemptsMax = 3;
 
 /** Returns the hard state, snapshot and log entries of a possibly running member. Rejects with DiskError. */
 export async function readMember(
-  { from, fs = realDiskFs }: { readonly from: MemberFolders; readonly fs?: DiskFs | undefined },
+  { from, fs = realDiskFs }: { readonly from: MemberDirs; readonly fs?: DiskFs | undefined },
   logger: Logger,
 ): Promise<Omit<RecoveredState, 'identity'>> {
   const readerFs = createReadOnlyFs(fs);
@@ -24,7 +24,7 @@ export async function readMember(
   for (let attempt = 1; ; attempt += 1) {
     try {
       const replay = await replayLog(readerFs, walDir);
-      const snapshot = await newestSnapshot(readerFs, snapDir, replay, logger);
+      const snapshot = await loadNewestSnapshot(readerFs, snapDir, replay, logger);
       if (snapshot === undefined && replay.entries.baseIndex > 0) {
         throw new DiskError(
           'E_SNAPSHOT_MISSING',
@@ -51,7 +51,7 @@ export async function readMember(
 }
 
 /** Wraps `fs` so that the repairs made during a normal startup have no effect. */
-function createReadOnlyFs(fs: DiskFs): ReadingFs {
+function createReadOnlyFs(fs: DiskFs): ReaderFs {
   // Keep the snapshot in memory, because the member may delete the file after it has been verified.
   let lastOpened: Buffer = Buffer.alloc(0);
   return {

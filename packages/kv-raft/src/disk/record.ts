@@ -6,8 +6,8 @@ import type { Entry, HardState, SnapshotMeta } from '@corral/raft';
 import { encodeEntries, readUint64, writeUint64 } from './entry-codec.js';
 
 /** length u32 · type u8 · sequence u64 · previous checksum u32 */
-export const recordHeadBytes = 17;
-export const recordTailBytes = 4;
+export const recordHeaderBytes = 17;
+export const recordTrailerBytes = 4;
 
 export const recordType = { batch: 1, snapshotMarker: 2 } as const;
 
@@ -21,7 +21,7 @@ export type WalRecord = {
   readonly length: number;
 };
 
-export type Marker = { readonly index: number; readonly term: number };
+export type SnapshotMarker = { readonly index: number; readonly term: number };
 
 export type BatchContent = {
   readonly hardState: HardState | undefined;
@@ -42,12 +42,12 @@ export function encodeRecord(
 ): EncodedRecord {
   let payloadBytes = 0;
   for (const part of parts) payloadBytes += part.length;
-  const bytes = Buffer.allocUnsafe(recordHeadBytes + payloadBytes + recordTailBytes);
+  const bytes = Buffer.allocUnsafe(recordHeaderBytes + payloadBytes + recordTrailerBytes);
   bytes.writeUInt32BE(payloadBytes, 0);
   bytes.writeUInt8(type, 4);
   writeUint64(bytes, sequence, 5);
   bytes.writeUInt32BE(previousCrc, 13);
-  let offset = recordHeadBytes;
+  let offset = recordHeaderBytes;
   for (const part of parts) {
     bytes.set(part, offset);
     offset += part.length;
@@ -59,18 +59,18 @@ export function encodeRecord(
 
 /** Returns the record at `offset`, whatever its type, or undefined if it is incomplete or fails its checksum. */
 export function readRecord(bytes: Buffer, offset: number): WalRecord | undefined {
-  if (offset + recordHeadBytes > bytes.length) return undefined;
-  const end = offset + recordHeadBytes + bytes.readUInt32BE(offset);
-  if (end + recordTailBytes > bytes.length) return undefined;
+  if (offset + recordHeaderBytes > bytes.length) return undefined;
+  const end = offset + recordHeaderBytes + bytes.readUInt32BE(offset);
+  if (end + recordTrailerBytes > bytes.length) return undefined;
   const crc = crc32(bytes.subarray(offset, end));
   if (crc !== bytes.readUInt32BE(end)) return undefined;
   return {
     type: bytes.readUInt8(offset + 4),
     sequence: readUint64(bytes, offset + 5),
     previousCrc: bytes.readUInt32BE(offset + 13),
-    payload: bytes.subarray(offset + recordHeadBytes, end),
+    payload: bytes.subarray(offset + recordHeaderBytes, end),
     crc,
-    length: end + recordTailBytes - offset,
+    length: end + recordTrailerBytes - offset,
   };
 }
 
@@ -115,13 +115,13 @@ export function decodeBatch(
   };
 }
 
-export function encodeMarker(marker: Marker): readonly Uint8Array[] {
+export function encodeMarker(marker: SnapshotMarker): readonly Uint8Array[] {
   const bytes = Buffer.allocUnsafe(16);
   writeUint64(bytes, marker.index, 0);
   writeUint64(bytes, marker.term, 8);
   return [bytes];
 }
 
-export function decodeMarker(payload: Buffer): Marker {
+export function decodeMarker(payload: Buffer): SnapshotMarker {
   return { index: readUint64(payload, 0), term: readUint64(payload, 8) };
 }

@@ -6,12 +6,17 @@ import { join } from 'node:path';
 import { errorMessage } from '@corral/kit';
 import type { HardState } from '@corral/raft';
 import type { Identity } from './storage.js';
-import type { FileContent, ReadingFs } from './disk-fs.js';
-import { DiskError, beginAnew } from './errors.js';
+import type { FileContent, ReaderFs } from './disk-fs.js';
+import { DiskError, replaceMemberAdvice } from './errors.js';
 import { LoggedEntries } from './logged-entries.js';
-import { decodeBatch, decodeMarker, readRecord, recordHeadBytes, recordType } from './record.js';
-import type { Marker, WalRecord } from './record.js';
-import { decodeSegmentHead, parseSegmentName, segmentHeadBytes, segmentName } from './segment.js';
+import { decodeBatch, decodeMarker, readRecord, recordHeaderBytes, recordType } from './record.js';
+import type { SnapshotMarker, WalRecord } from './record.js';
+import {
+  decodeSegmentHeader,
+  parseSegmentName,
+  segmentHeaderBytes,
+  segmentName,
+} from './segment.js';
 
 export type SegmentInfo = {
   readonly name: string;
@@ -26,7 +31,7 @@ export type Replay = {
   readonly hardState: HardState;
   readonly entries: LoggedEntries;
   /** The committed snapshots, oldest first. */
-  readonly markers: readonly Marker[];
+  readonly markers: readonly SnapshotMarker[];
   readonly segments: readonly SegmentInfo[];
   readonly tail: {
     readonly offset: number;
@@ -45,7 +50,7 @@ type ReplayState = {
   readonly identity: Identity;
   hardState: HardState;
   readonly entries: LoggedEntries;
-  readonly markers: Marker[];
+  readonly markers: SnapshotMarker[];
   sequence: number;
   crc: number;
 };
@@ -72,7 +77,7 @@ const recordPrefixBytes = 5;
  * to `coveredIndex`, so earlier segments are skipped, except for the last few, which followers may
  * need.
  */
-export async function replayLog(fs: ReadingFs, walDir: string, coveredIndex = 0): Promise<Replay> {
+export async function replayLog(fs: ReaderFs, walDir: string, coveredIndex = 0): Promise<Replay> {
   const allSegments = await listSegments(fs, walDir);
   const firstNeeded = allSegments.findLastIndex(({ firstIndex }) => firstIndex <= coveredIndex + 1);
   const segments = allSegments.slice(Math.max(0, firstNeeded - coveredSegmentsMax));
@@ -84,7 +89,7 @@ export async function replayLog(fs: ReadingFs, walDir: string, coveredIndex = 0)
     const path = join(walDir, segment.name);
     const previousFile = file;
     file = await fs.readFile(path);
-    const header = decodeSegmentHead(file.bytes, path);
+    const header = decodeSegmentHeader(file.bytes, path);
     ({ format } = header);
     state ??= {
       identity: header.identity,
@@ -126,7 +131,7 @@ function checkSameIdentity(path: string, actual: Identity, expected: Identity): 
   );
 }
 
-async function listSegments(fs: ReadingFs, walDir: string): Promise<SegmentInfo[]> {
+async function listSegments(fs: ReaderFs, walDir: string): Promise<SegmentInfo[]> {
   const segments: SegmentInfo[] = [];
   for (const name of (await fs.list(walDir)).sort()) {
     const parsed = parseSegmentName(name);
@@ -139,14 +144,14 @@ async function listSegments(fs: ReadingFs, walDir: string): Promise<SegmentInfo[
       'E_WAL_DAMAGED',
       `a segment is missing in ${walDir} between ${previous.name} and ${segment.name}. ` +
         'Entries that this member acknowledged may be lost, so it cannot start. Restore ' +
-        `the file, or remove this member ${beginAnew}`,
+        `the file, or remove this member ${replaceMemberAdvice}`,
     );
   }
   return segments;
 }
 
 function readSegment(path: string, bytes: Buffer, state: ReplayState): SegmentEnd {
-  let offset = segmentHeadBytes;
+  let offset = segmentHeaderBytes;
   let lastRecordOffset = 0;
   let segmentBytes = 0;
   for (;;) {
@@ -225,7 +230,7 @@ function applyRecord(record: WalRecord, state: ReplayState): number {
   if (batch.installed !== undefined) {
     const { index, term } = batch.installed;
     state.markers.push({ index, term });
-    state.entries.restart(index);
+    state.entries.reset(index);
   }
   for (const block of batch.blocks) state.entries.add(block);
   const { hardState = state.hardState, segmentBytes = 0 } = batch;
@@ -239,7 +244,7 @@ function applyRecord(record: WalRecord, state: ReplayState): number {
  * cannot have left. Returns its offset.
  */
 function findLaterRecord(bytes: Buffer, start: number, sequence: number): number | undefined {
-  for (let offset = start; offset + recordHeadBytes < bytes.length; offset += 1) {
+  for (let offset = start; offset + recordHeaderBytes < bytes.length; offset += 1) {
     // Rule out implausible sequence numbers before computing the checksum.
     const candidateSequence =
       bytes.readUInt32BE(offset + 5) * 4_294_967_296 + bytes.readUInt32BE(offset + 9);
@@ -272,7 +277,7 @@ function corruptionError(
     `${path} is damaged at offset ${offset}: ${reason}. Entries up to ${lastIndex} are readable; ` +
       'later entries that this member acknowledged may be lost, so it cannot start. Remove ' +
       'this member ' +
-      beginAnew,
+      replaceMemberAdvice,
     { cause, details: { path, offset, lastReadableIndex: lastIndex } },
   );
 }

@@ -98,7 +98,7 @@ export function readRequestId(data: Uint8Array): RequestId {
  * Whether `data` is a decodable request. The leader checks this before appending another member's
  * proposal, because an entry that cannot be applied would halt every member permanently.
  */
-export function isRequest(data: Uint8Array): boolean {
+export function isValidRequest(data: Uint8Array): boolean {
   const bytes = asBuffer(data);
   try {
     readRequestId(bytes);
@@ -115,7 +115,7 @@ export function isRequest(data: Uint8Array): boolean {
 }
 
 /** Returns the path of a `set` command if it is under `dir`, and otherwise undefined. Decodes nothing else. */
-export function pathSetBelow(data: Uint8Array, dir: string): string | undefined {
+export function readSetPathUnder(data: Uint8Array, dir: string): string | undefined {
   const start = headerBytes + 21;
   if (data[0] !== setKind) return undefined;
   const bytes = asBuffer(data);
@@ -123,14 +123,14 @@ export function pathSetBelow(data: Uint8Array, dir: string): string | undefined 
   return isUnderDir ? bytes.toString('utf8', start, textEnd(bytes, start - 4)) : undefined;
 }
 
-export function isOfV3(data: Uint8Array): boolean {
+export function isV3Command(data: Uint8Array): boolean {
   return data[0] === v3Kind;
 }
 
 /** Extracts the v3 command from an entry's data. Its `bytes` are a view into `data`. */
 export function decodeV3Command(data: Uint8Array): V3Command {
   const type = data[headerBytes];
-  if (!isOfV3(data) || type === undefined) throw unreadableError(asBuffer(data));
+  if (!isV3Command(data) || type === undefined) throw unreadableError(asBuffer(data));
   return { type, bytes: data.subarray(headerBytes + 1) };
 }
 

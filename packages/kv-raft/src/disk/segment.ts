@@ -8,9 +8,9 @@ import type { Identity } from './storage.js';
 import { readUint64, writeUint64 } from './entry-codec.js';
 import { entryLevel } from './entry-level.js';
 import type { DiskFile, DiskFs } from './disk-fs.js';
-import { DiskError, beginAnew, lacksSpace } from './errors.js';
+import { DiskError, replaceMemberAdvice, isOutOfSpace } from './errors.js';
 
-export const segmentHeadBytes = 56;
+export const segmentHeaderBytes = 56;
 const segmentMagic = 0x43524c57;
 /** An etcd WAL starts with a length followed by these bytes: a CRC record (type 4) with the value 0. */
 const etcdWalPrefix = Buffer.from([0x08, 0x04, 0x10, 0x00]);
@@ -43,8 +43,8 @@ export function parseSegmentName(
   return { number: parseInt(number, 16), firstIndex: parseInt(firstIndex, 16) };
 }
 
-export function encodeSegmentHead(header: SegmentHeader): Buffer {
-  const bytes = Buffer.alloc(segmentHeadBytes);
+export function encodeSegmentHeader(header: SegmentHeader): Buffer {
+  const bytes = Buffer.alloc(segmentHeaderBytes);
   bytes.writeUInt32BE(segmentMagic, 0);
   bytes.writeUInt32BE(header.format, 4);
   bytes.writeBigUInt64BE(BigInt(`0x${header.identity.clusterId}`), 8);
@@ -58,8 +58,8 @@ export function encodeSegmentHead(header: SegmentHeader): Buffer {
 }
 
 /** Throws DiskError if the header is corrupt or has an unsupported format. */
-export function decodeSegmentHead(bytes: Buffer, path: string): SegmentHeader {
-  if (bytes.length < segmentHeadBytes || bytes.readUInt32BE(0) !== segmentMagic) {
+export function decodeSegmentHeader(bytes: Buffer, path: string): SegmentHeader {
+  if (bytes.length < segmentHeaderBytes || bytes.readUInt32BE(0) !== segmentMagic) {
     throw foreignFileError(path, bytes);
   }
   const format = bytes.readUInt32BE(4);
@@ -91,7 +91,7 @@ function corruptionError(path: string, reason: string): DiskError {
   return new DiskError(
     'E_WAL_DAMAGED',
     `${path} is damaged: ${reason}. Entries that this member acknowledged may be lost, so ` +
-      `it cannot start. Remove this member ${beginAnew}`,
+      `it cannot start. Remove this member ${replaceMemberAdvice}`,
   );
 }
 
@@ -132,14 +132,14 @@ export class SegmentPipeline {
 
   constructor(options: {
     readonly fs: DiskFs;
-    readonly folder: string;
+    readonly dir: string;
     readonly segmentBytes: number;
     readonly onSpace: (state: 'full' | 'ok') => void;
     /** Called on an unrecoverable disk failure. */
     readonly onFailure: (error: unknown) => void;
   }) {
     this.#fs = options.fs;
-    this.#dir = options.folder;
+    this.#dir = options.dir;
     this.#segmentBytes = options.segmentBytes;
     this.#onSpace = options.onSpace;
     this.#onFailure = options.onFailure;
@@ -161,20 +161,20 @@ export class SegmentPipeline {
   }
 
   /** Starts preparing the next segment. Any previously taken file must already have been renamed. */
-  begin(): void {
+  prepareNext(): void {
     this.#isTaken = false;
     this.#ensurePrepared(this.#segmentBytes).catch(this.#onFailure);
   }
 
   /** Starts the first preparation, unless one has already started. */
-  beginFirst(): void {
-    if (!this.#started) this.begin();
+  prepareFirst(): void {
+    if (!this.#started) this.prepareNext();
   }
 
   /** Checks for free space by preparing a segment, unless one is already prepared or being taken. */
-  async look(): Promise<void> {
+  async checkSpace(): Promise<void> {
     if (this.#isTaken) return;
-    this.begin();
+    this.prepareNext();
     await this.#ready.catch(() => undefined);
   }
 
@@ -205,7 +205,7 @@ export class SegmentPipeline {
       return file;
     } catch (error) {
       await this.#fs.remove(path).catch(() => undefined);
-      if (!lacksSpace(error)) {
+      if (!isOutOfSpace(error)) {
         throw new Error(`cannot prepare the segment ${path}: ${errorMessage(error)}`, {
           cause: error,
         });

@@ -21,21 +21,21 @@ import { systemErrorCode } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 
 /** Indicates that a process is alive, until `close` is called or the process exits. */
-export type Sign = {
+export type LivenessMarker = {
   readonly name: string;
   /**
    * Whether the marker relies on heartbeats, in which case a process that pauses for too long is
    * considered dead.
    */
-  readonly beats: boolean;
-  end(): void;
+  readonly usesHeartbeat: boolean;
+  close(): void;
 };
 
-type ProbeOptions = { readonly folder: string; readonly clock: Clock; readonly logger: Logger };
+type ProbeOptions = { readonly dir: string; readonly clock: Clock; readonly logger: Logger };
 
 /** Longer socket paths are silently truncated (see sun_path in unix(7)). */
 const socketPathBytesMax = 107;
-export const beatMs = 2_000;
+export const heartbeatIntervalMs = 2_000;
 /** A process is considered dead after this long without a heartbeat. */
 const heartbeatTimeoutMs = 10_000;
 const pollIntervalMs = 250;
@@ -48,10 +48,10 @@ const localFsTypes: ReadonlySet<number> = new Set([
 ]);
 
 /** Creates a liveness marker for `pid`. Its file name starts with `prefix` and identifies the process. */
-export async function showLife(
+export async function createLivenessMarker(
   prefix: string,
-  { folder: dir, clock, pid }: ProbeOptions & { readonly pid: number },
-): Promise<Sign> {
+  { dir, clock, pid }: ProbeOptions & { readonly pid: number },
+): Promise<LivenessMarker> {
   const suffix = isOnLocalFs(dir) ? 'socket' : 'beats';
   const baseName = `${prefix}.${pid}.${readPidNamespace()}.${randomBytes(4).toString('hex')}`;
   let name = `${baseName}.${suffix}`;
@@ -69,11 +69,13 @@ export async function showLife(
     }
   };
   const usesHeartbeat = name.endsWith('.beats');
-  const timer = usesHeartbeat ? clock.every(beatMs, touch, { background: true }) : undefined;
+  const timer = usesHeartbeat
+    ? clock.every(heartbeatIntervalMs, touch, { background: true })
+    : undefined;
   return {
     name,
-    beats: usesHeartbeat,
-    end() {
+    usesHeartbeat,
+    close() {
       timer?.cancel();
       rmSync(path, { force: true });
       listener?.close();
@@ -85,9 +87,9 @@ export async function showLife(
  * Whether the process that owns the marker is alive. For a heartbeat marker, this can take up to
  * `heartbeatTimeoutMs`.
  */
-export async function showsLife(name: string, options: ProbeOptions): Promise<boolean> {
-  const path = join(options.folder, name);
-  if (await isSocketAlive(options.folder, name)) return true;
+export async function isMarkerAlive(name: string, options: ProbeOptions): Promise<boolean> {
+  const path = join(options.dir, name);
+  if (await isSocketAlive(options.dir, name)) return true;
   if (!name.endsWith('.beats')) return false;
   const { clock, logger } = options;
   const initialMtime = readMtime(path);
@@ -106,13 +108,13 @@ export async function showsLife(name: string, options: ProbeOptions): Promise<bo
 }
 
 /** Describes the process that owns a marker, for error messages. */
-export function nameOfProcess(markerName: string): string {
+export function describeMarkerOwner(markerName: string): string {
   const [pid, namespaceId] = markerName.split('.').slice(-4);
   if (namespaceId === readPidNamespace()) return `process ${pid ?? ''}`;
   return `process ${pid ?? ''} in another container or on another machine`;
 }
 
-export function pidOf(markerName: string): number {
+export function parseMarkerPid(markerName: string): number {
   return Number(markerName.split('.').at(-4));
 }
 

@@ -1,12 +1,12 @@
 // Reads and writes snapshot files. A file is written chunk by chunk under a temporary name, and is
 // only valid once it is complete. The layout is in FORMAT.md.
 import { basename, join } from 'node:path';
-import type { Clock, Durations } from '@corral/kit';
+import type { Clock, DurationHistogram } from '@corral/kit';
 import type { SnapshotMeta } from '@corral/raft';
 import { extendCrc } from './checksum.js';
 import type { Identity, SnapshotWriter } from './storage.js';
-import type { DiskFile, DiskFs, ReadingFs } from './disk-fs.js';
-import { DiskError, NoSpaceError, lacksSpace } from './errors.js';
+import type { DiskFile, DiskFs, ReaderFs } from './disk-fs.js';
+import { DiskError, NoSpaceError, isOutOfSpace } from './errors.js';
 
 const magic = Buffer.from('CRLS0001', 'ascii');
 const chunkHeaderBytes = 9;
@@ -31,15 +31,15 @@ export function parseSnapshotName(
 
 export async function createSnapshotFile(options: {
   readonly fs: DiskFs;
-  readonly folder: string;
+  readonly dir: string;
   readonly identity: Identity;
   readonly meta: SnapshotMeta;
   /** Makes the temporary file name unique if the same snapshot is written twice concurrently. */
   readonly token: string;
   /** Records the duration of the final sync in the metrics. */
-  readonly timing?: { readonly clock: Clock; readonly fsyncs: Durations | undefined };
+  readonly timing?: { readonly clock: Clock; readonly fsyncs: DurationHistogram | undefined };
 }): Promise<SnapshotWriter> {
-  const { fs, folder: dir, identity, meta, token, timing } = options;
+  const { fs, dir, identity, meta, token, timing } = options;
   const name = snapshotName(meta);
   const tempPath = join(dir, `${name}.${token}.tmp`);
   const file = await fs.open(tempPath, 'create').catch(rethrowAsNoSpace);
@@ -55,9 +55,9 @@ export async function createSnapshotFile(options: {
     rethrowAsNoSpace(error);
   }
   return {
-    write: (chunk) => writer.chunk(chunkType.data, chunk).catch(rethrowAsNoSpace),
+    write: (chunk) => writer.writeChunk(chunkType.data, chunk).catch(rethrowAsNoSpace),
     async finish() {
-      await writer.chunk(chunkType.end, Buffer.alloc(0)).catch(rethrowAsNoSpace);
+      await writer.writeChunk(chunkType.end, Buffer.alloc(0)).catch(rethrowAsNoSpace);
       const startedAt = timing?.clock.now() ?? 0;
       await file.sync().catch(rethrowAsNoSpace);
       timing?.fsyncs?.add(timing.clock.now() - startedAt);
@@ -76,7 +76,7 @@ type SnapshotItem =
 
 /** Reads and verifies a snapshot file. Throws DiskError if it is corrupt. */
 export async function* readSnapshotFile(
-  fs: Pick<ReadingFs, 'open'>,
+  fs: Pick<ReaderFs, 'open'>,
   path: string,
   identity: Identity,
 ): AsyncGenerator<SnapshotItem, void, undefined> {
@@ -146,10 +146,10 @@ class ChunkWriter {
     await this.#file.writeAt(magic, 0);
     this.#offset = magic.length;
     this.#crc = extendCrc(0, magic);
-    await this.chunk(chunkType.meta, Buffer.from(JSON.stringify(content)));
+    await this.writeChunk(chunkType.meta, Buffer.from(JSON.stringify(content)));
   }
 
-  async chunk(type: number, body: Uint8Array): Promise<void> {
+  async writeChunk(type: number, body: Uint8Array): Promise<void> {
     const bytes = Buffer.allocUnsafe(chunkHeaderBytes + body.length);
     bytes.writeUInt32BE(body.length, 0);
     bytes.writeUInt8(type, 8);
@@ -185,6 +185,6 @@ function corruptionError(path: string, reason: string): DiskError {
 }
 
 function rethrowAsNoSpace(error: unknown): never {
-  if (!lacksSpace(error)) throw error;
+  if (!isOutOfSpace(error)) throw error;
   throw new NoSpaceError('E_NO_SPACE', 'no space left for a snapshot', { cause: error });
 }

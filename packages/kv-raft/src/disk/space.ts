@@ -2,10 +2,10 @@
 // rejected, and waits for space. A copy-on-write file system needs space even to overwrite data, so
 // any write can hit a full disk.
 import type { Clock } from '@corral/kit';
-import { NoSpaceError, lacksSpace } from './errors.js';
+import { NoSpaceError, isOutOfSpace } from './errors.js';
 import type { Reserve } from './reserve.js';
 
-export type Patience =
+export type FullDiskPolicy =
   /** Wait for space. A caller is waiting for this write, and its data is stored nowhere else. */
   | 'waits'
   /** Fail with NoSpaceError. The write is optional. */
@@ -20,7 +20,7 @@ export type SpaceManagerOptions = {
   readonly confirmHeld?: (() => void) | undefined;
 };
 
-export class Space {
+export class SpaceManager {
   readonly #options: SpaceManagerOptions;
   readonly #closing = new AbortController();
   #reportedState: 'full' | 'ok' = 'ok';
@@ -39,7 +39,7 @@ export class Space {
    * nothing from the failed attempt. Rejects with any other error, or with NoSpaceError if `policy`
    * does not allow waiting or `close` was called.
    */
-  async need<T>(policy: Patience, write: () => Promise<T>): Promise<T> {
+  async run<T>(policy: FullDiskPolicy, write: () => Promise<T>): Promise<T> {
     this.#pendingWrites += 1;
     try {
       for (;;) {
@@ -51,7 +51,7 @@ export class Space {
           this.#options.confirmHeld?.();
           return result;
         } catch (error) {
-          if (!lacksSpace(error)) throw error;
+          if (!isOutOfSpace(error)) throw error;
           this.#reserveDepleted = true;
           this.#report();
           if (await this.#options.reserve.release()) continue;
@@ -67,13 +67,13 @@ export class Space {
   }
 
   /** Records whether there was enough space to prepare the next segment. */
-  prepared(state: 'full' | 'ok'): void {
+  reportSegmentSpace(state: 'full' | 'ok'): void {
     this.#segmentUnavailable = state === 'full';
     this.#report();
   }
 
   /** Tries to refill the reserve. The disk stops counting as full once that succeeds. */
-  async look(): Promise<void> {
+  async checkSpace(): Promise<void> {
     if (!this.#reserveDepleted || this.#pendingWrites > 0 || !(await this.#options.reserve.fill()))
       return;
     this.#reserveDepleted = false;

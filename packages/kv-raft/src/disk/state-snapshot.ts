@@ -26,16 +26,16 @@ type SnapshotHeader = {
 
 export type Section = { readonly tag: MachineTag; readonly source: SnapshotInProgress };
 
-const formats = { v2Alone: 1, sections: 2 } as const;
+const formats = { v2Only: 1, sections: 2 } as const;
 const endOfSection = new Uint8Array(0);
 
 /** Starts producing the chunks of a snapshot. Canceling it cancels all of its sources. */
-export function beginStateSnapshot(
+export function startStateSnapshot(
   state: { readonly index: number; readonly sessions: SessionsData },
   v2: SnapshotInProgress,
   extraSections: readonly Section[] = [],
 ): SnapshotInProgress {
-  const format = extraSections.length === 0 ? formats.v2Alone : formats.sections;
+  const format = extraSections.length === 0 ? formats.v2Only : formats.sections;
   const { index, sessions } = state;
   const header: SnapshotHeader = { format, index, sessions };
   const pendingChunks: Uint8Array[] = [Buffer.from(JSON.stringify(header))];
@@ -61,29 +61,29 @@ export function beginStateSnapshot(
 }
 
 /** Whether the snapshot that starts with this chunk has sections that versions without the v3 API cannot read. */
-export function hasSections(firstChunk: Uint8Array): boolean {
+export function hasExtraSections(firstChunk: Uint8Array): boolean {
   const prefix = `{"format":${formats.sections},`;
   return Buffer.from(firstChunk.subarray(0, prefix.length)).toString('latin1') === prefix;
 }
 
 /** Reads a snapshot section by section. Throws SnapshotContentError. */
 export class StateReader {
-  readonly head: SnapshotHeader;
+  readonly header: SnapshotHeader;
   readonly #chunks: Iterator<Uint8Array>;
   #ended = false;
 
   constructor(chunks: Iterable<Uint8Array>) {
     this.#chunks = chunks[Symbol.iterator]();
-    this.head = parseHeader(this.#chunks.next());
+    this.header = parseHeader(this.#chunks.next());
   }
 
   /** Returns the first section, which belongs to the v2 machine. */
-  first(): Iterable<Uint8Array> {
+  firstSection(): Iterable<Uint8Array> {
     return this.#readSection();
   }
 
   /** Yields the remaining sections. Chunks that the caller does not read are skipped. */
-  *rest(): Generator<{ readonly tag: string; readonly chunks: Iterable<Uint8Array> }> {
+  *remainingSections(): Generator<{ readonly tag: string; readonly chunks: Iterable<Uint8Array> }> {
     while (!this.#ended) {
       const next = this.#chunks.next();
       if (next.done === true) throw unreadableError('it ends before the name of a section');
@@ -101,7 +101,7 @@ export class StateReader {
       const next = this.#chunks.next();
       this.#ended = next.done === true;
       if (next.done === true) return;
-      if (next.value.length === 0 && this.head.format === formats.sections) return;
+      if (next.value.length === 0 && this.header.format === formats.sections) return;
       yield next.value;
     }
   }
@@ -115,7 +115,7 @@ function parseHeader(first: IteratorResult<Uint8Array>): SnapshotHeader {
   } catch (error) {
     throw unreadableError('its header is not readable', error);
   }
-  if (header.format === formats.v2Alone || header.format === formats.sections) return header;
+  if (header.format === formats.v2Only || header.format === formats.sections) return header;
   throw unreadableError(
     `its format ${header.format} is from a newer version of Corral: use that version`,
   );

@@ -1,13 +1,13 @@
 // The storage interface between the Raft host and the disk. `FileStorage` is the real
 // implementation, and tests and the simulator use an in-memory one. Asynchronous operations
 // complete in call order.
-import type { Counter, Durations } from '@corral/kit';
+import type { Counter, DurationHistogram } from '@corral/kit';
 import type { Entry, HardState, NodeId, SnapshotMeta } from '@corral/raft';
 
 /** How many log entries before a snapshot are retained for slightly lagging followers (5,000, as in etcd). */
-export const keptEntries = 5_000;
+export const catchUpEntries = 5_000;
 /** Size limit for the retained entries, since a single entry can be a MiB. */
-export const keptBytesMax = 32 * 1024 * 1024;
+export const catchUpBytesMax = 32 * 1024 * 1024;
 
 /** The cluster and member that own a data directory. IDs are hex without leading zeros, as etcd prints them. */
 export type Identity = { readonly clusterId: string; readonly memberId: NodeId };
@@ -79,8 +79,8 @@ export type StorageStats = {
 
 /** Disk metrics, exported on /metrics. */
 export type StorageMetrics = {
-  readonly walFsyncs: Durations;
+  readonly walFsyncs: DurationHistogram;
   readonly walBytes: Counter;
-  readonly snapshotSaves: Durations;
-  readonly snapshotFsyncs: Durations;
+  readonly snapshotSaves: DurationHistogram;
+  readonly snapshotFsyncs: DurationHistogram;
 };

@@ -8,22 +8,22 @@ import type { Identity, SaveBatch, StorageStats, StorageMetrics } from './storag
 import type { DiskFile, DiskFs } from './disk-fs.js';
 import { NoSpaceError, StorageFailure } from './errors.js';
 import { encodeBatch, encodeMarker, encodeRecord, recordType } from './record.js';
-import type { EncodedRecord, Marker } from './record.js';
+import type { EncodedRecord, SnapshotMarker } from './record.js';
 import type { SegmentInfo } from './replay.js';
 import type { Reserve } from './reserve.js';
-import { SegmentPipeline, encodeSegmentHead, segmentName } from './segment.js';
-import { levelOfEntries } from './entry-level.js';
-import { Space } from './space.js';
-import type { Patience } from './space.js';
+import { SegmentPipeline, encodeSegmentHeader, segmentName } from './segment.js';
+import { requiredLevelForEntries } from './entry-level.js';
+import { SpaceManager } from './space.js';
+import type { FullDiskPolicy } from './space.js';
 
 export type WalOptions = {
   readonly fs: DiskFs;
-  readonly folder: string;
+  readonly dir: string;
   readonly identity: Identity;
   /** The format level of the last segment. */
   readonly format: number;
   /** Awaited before writing the first segment in a newer format, which older versions cannot read. */
-  readonly beforeNewer: () => Promise<void>;
+  readonly beforeFormatUpgrade: () => Promise<void>;
   readonly clock: Clock;
   readonly segmentBytes: number;
   /** The last segment, opened for durable writes, and its size. */
@@ -34,7 +34,7 @@ export type WalOptions = {
   readonly lastIndex: number;
   /** The latest hard state in the log. Each new segment repeats it, along with the latest `markers`. */
   readonly hardState: HardState | undefined;
-  readonly markers: readonly Marker[];
+  readonly markers: readonly SnapshotMarker[];
   readonly reserve: Reserve;
   /** The space that releasing the reserve frees, which limits the size of an emergency segment on a full disk. */
   readonly reserveBytes: number;
@@ -54,13 +54,13 @@ const segmentBytesMin = 64 * 1024;
 export class Wal {
   readonly #options: WalOptions;
   readonly #pipeline: SegmentPipeline;
-  readonly #space: Space;
+  readonly #space: SpaceManager;
   #file: DiskFile;
   #format: number;
   /** The preallocated size of the current segment. */
   #capacity: number;
   #hardState: HardState | undefined;
-  #recentMarkers: readonly Marker[];
+  #recentMarkers: readonly SnapshotMarker[];
   /** Whether anything was written since the log was opened. If so, a clean shutdown appends a closing record. */
   #hasWritten = false;
   #segments: SegmentInfo[];
@@ -86,13 +86,13 @@ export class Wal {
     this.#lastIndex = options.lastIndex;
     this.#hardState = options.hardState;
     this.#recentMarkers = options.markers.slice(-retainedMarkersMax);
-    this.#space = new Space(options);
-    const { fs, folder: dir, segmentBytes } = options;
-    const onSpace = (state: 'full' | 'ok'): void => this.#space.prepared(state);
+    this.#space = new SpaceManager(options);
+    const { fs, dir, segmentBytes } = options;
+    const onSpace = (state: 'full' | 'ok'): void => this.#space.reportSegmentSpace(state);
     const onFailure = (error: unknown): void => {
       this.#fail(error);
     };
-    this.#pipeline = new SegmentPipeline({ fs, folder: dir, segmentBytes, onSpace, onFailure });
+    this.#pipeline = new SegmentPipeline({ fs, dir, segmentBytes, onSpace, onFailure });
   }
 
   get stats(): StorageStats {
@@ -112,7 +112,7 @@ export class Wal {
   }
 
   /** Appends a marker that commits a snapshot. */
-  mark(marker: Marker): Promise<void> {
+  markSnapshot(marker: SnapshotMarker): Promise<void> {
     return this.#enqueue('gives up', async () => {
       // The marker is optional. Without it, the snapshot is ignored and the log keeps the entries
       // that it covers.
@@ -122,9 +122,9 @@ export class Wal {
   }
 
   /** Checks for space for the next segment and for the reserve, unless they already exist. */
-  async lookForSpace(): Promise<void> {
-    await this.#pipeline.look();
-    await this.#space.look();
+  async checkSpace(): Promise<void> {
+    await this.#pipeline.checkSpace();
+    await this.#space.checkSpace();
   }
 
   /**
@@ -132,7 +132,7 @@ export class Wal {
    * segments. The deletions are not synced. If a crash undoes them, the next purge repeats them.
    */
   async dropBefore(index: number, keepCount: number): Promise<void> {
-    const { fs, folder: dir } = this.#options;
+    const { fs, dir } = this.#options;
     const firstNeeded = this.#segments.findLastIndex(({ firstIndex }) => firstIndex <= index);
     const count = Math.max(0, Math.min(firstNeeded, this.#segments.length - keepCount));
     for (const { name } of this.#segments.splice(0, count)) await fs.remove(join(dir, name));
@@ -157,7 +157,7 @@ export class Wal {
     if (this.#fits(record)) await this.#append('gives up', record).catch(() => undefined);
   }
 
-  #enqueue(policy: Patience, write: () => Promise<void>): Promise<void> {
+  #enqueue(policy: FullDiskPolicy, write: () => Promise<void>): Promise<void> {
     const completion = this.#lastWrite.then(async () => {
       if (this.#failure !== undefined) throw this.#failure;
       try {
@@ -171,9 +171,9 @@ export class Wal {
   }
 
   async #writeBatch(batch: SaveBatch, formatMin: number): Promise<void> {
-    const format = Math.max(formatMin, ...batch.runs.map(levelOfEntries));
+    const format = Math.max(formatMin, ...batch.runs.map(requiredLevelForEntries));
     if (format > this.#format) {
-      await this.#space.need('waits', this.#options.beforeNewer);
+      await this.#space.run('waits', this.#options.beforeFormatUpgrade);
       this.#format = format;
       await this.#roll('waits');
     }
@@ -187,11 +187,11 @@ export class Wal {
     if (lastEntry !== undefined) this.#lastIndex = lastEntry.index;
   }
 
-  #rememberMarker(marker: Marker): void {
+  #rememberMarker(marker: SnapshotMarker): void {
     this.#recentMarkers = [...this.#recentMarkers, marker].slice(-retainedMarkersMax);
   }
 
-  async #write(policy: Patience, type: number, parts: readonly Uint8Array[]): Promise<void> {
+  async #write(policy: FullDiskPolicy, type: number, parts: readonly Uint8Array[]): Promise<void> {
     let record = this.#encode(type, parts);
     if (!this.#fits(record)) {
       await this.#roll(policy);
@@ -208,11 +208,11 @@ export class Wal {
     return this.#offset + bytes.length <= this.#capacity;
   }
 
-  async #append(policy: Patience, { bytes, crc }: EncodedRecord): Promise<void> {
+  async #append(policy: FullDiskPolicy, { bytes, crc }: EncodedRecord): Promise<void> {
     const { clock, metrics } = this.#options;
     this.#hasWritten = true;
     const startedAt = clock.now();
-    await this.#space.need(policy, () => this.#file.writeAt(bytes, this.#offset));
+    await this.#space.run(policy, () => this.#file.writeAt(bytes, this.#offset));
     this.#lastFsyncMs = clock.now() - startedAt;
     this.#fsyncs += 1;
     metrics?.walFsyncs.add(this.#lastFsyncMs);
@@ -222,7 +222,7 @@ export class Wal {
     this.#crc = crc;
     // Start preparing the next segment now, because this one may fill up before the next periodic
     // space check.
-    if (this.#offset > this.#capacity * (3 / 4)) this.#pipeline.beginFirst();
+    if (this.#offset > this.#capacity * (3 / 4)) this.#pipeline.prepareFirst();
   }
 
   /**
@@ -230,14 +230,14 @@ export class Wal {
    * that it is self-contained once earlier segments are deleted. They are durable before the file
    * is renamed into place, so a crash midway leaves the old segment as the last one.
    */
-  async #roll(policy: Patience): Promise<void> {
-    const { fs, folder: dir, identity } = this.#options;
-    const file = await this.#space.need(policy, () => this.#takeSegment());
+  async #roll(policy: FullDiskPolicy): Promise<void> {
+    const { fs, dir, identity } = this.#options;
+    const file = await this.#space.run(policy, () => this.#takeSegment());
     const number = (this.#segments.at(-1)?.number ?? -1) + 1;
     const firstIndex = this.#lastIndex + 1;
     const chain = { sequence: this.#sequence, crc: this.#crc };
     const header = { format: this.#format, identity, number, firstIndex, previousCrc: chain.crc };
-    const buffers = [encodeSegmentHead({ ...header, firstSequence: chain.sequence })];
+    const buffers = [encodeSegmentHeader({ ...header, firstSequence: chain.sequence })];
     const segmentBytes = await file.size();
     const state = { hardState: this.#hardState, installed: undefined, runs: [], segmentBytes };
     const repeatedRecords: (readonly [number, readonly Uint8Array[]])[] = [
@@ -256,12 +256,12 @@ export class Wal {
     const name = segmentName(number, firstIndex);
     const tempPath = join(dir, SegmentPipeline.temporaryName);
     try {
-      await this.#space.need(policy, () => file.writeAt(bytes, 0));
-      await this.#space.need(policy, () => fs.rename(tempPath, join(dir, name)));
+      await this.#space.run(policy, () => file.writeAt(bytes, 0));
+      await this.#space.run(policy, () => fs.rename(tempPath, join(dir, name)));
     } catch (error) {
       await file.close();
       // Discard the taken file and restart the pipeline, so that the space checks resume.
-      if (error instanceof NoSpaceError) this.#pipeline.begin();
+      if (error instanceof NoSpaceError) this.#pipeline.prepareNext();
       throw error;
     }
     await fs.syncDirectory(dir);
@@ -273,7 +273,7 @@ export class Wal {
     this.#sequence = chain.sequence;
     this.#crc = chain.crc;
     await previousFile.close();
-    this.#pipeline.begin();
+    this.#pipeline.prepareNext();
   }
 
   /** Takes the prepared segment. On a full disk, falls back to a smaller one that fits in the reserve's space. */
@@ -292,7 +292,7 @@ export class Wal {
   #fail(error: unknown): StorageFailure {
     const failure = (this.#failure ??= new StorageFailure(
       'E_STORAGE_FAILED',
-      `writing the log in ${this.#options.folder} failed: ${errorMessage(error)}. The ` +
+      `writing the log in ${this.#options.dir} failed: ${errorMessage(error)}. The ` +
         'server is stopping; start it again after you have fixed the disk problem',
       { cause: error },
     ));

@@ -14,7 +14,7 @@ type InitConfig = Pick<ServerConfig, 'initialData' | 'bumpRevision' | 'enableV3'
 type MemberPlan = BootstrapPlan & { readonly kind: 'new' | 'join' };
 
 /** Rejects with InitialDataError or DiskError, in which case no member is created. */
-export async function beginMember(
+export async function initializeMember(
   options: DataDirOptions,
   plan: MemberPlan,
   { initialData, bumpRevision, enableV3 }: InitConfig,
@@ -35,8 +35,8 @@ async function initializeFromData(
   { path, bumpRevision, enableV3 }: Omit<InitConfig, 'initialData'> & { readonly path: string },
 ): Promise<void> {
   const { clock, logger } = options;
-  const { contentFor, readInitialData } = await import('./initial-data.js');
-  const { beginWith } = await import('./new-member.js');
+  const { buildInitialContent, readInitialData } = await import('./initial-data.js');
+  const { createMemberFromContent } = await import('./new-member.js');
   const data = await readInitialData(path, { skipsHash: false, bumpRevision, clock, logger }).catch(
     (error: unknown) => {
       throw new InitialDataError(
@@ -54,7 +54,7 @@ async function initializeFromData(
       { details: { path } },
     );
   }
-  await beginWith(options, contentFor(data, plan));
+  await createMemberFromContent(options, buildInitialContent(data, plan));
   logger.info('initializing the cluster from existing data', { path, v2Index: data.store.index });
 }
 

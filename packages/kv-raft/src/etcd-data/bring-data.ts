@@ -13,16 +13,16 @@ import { keysPrefix } from '../member/backend.js';
 import { firstTerm } from '../member/members.js';
 import { EtcdDataError } from './errors.js';
 import { findData } from './find-data.js';
-import { readInitialData, snapshotName } from './initial-data.js';
+import { readInitialData, v3SnapshotFileName } from './initial-data.js';
 import type { InitialData } from './initial-data.js';
-import { beginWith } from './new-member.js';
+import { createMemberFromContent } from './new-member.js';
 import { isEtcdData } from './recognise.js';
-import { refuseRunning } from './refusals.js';
-import { memberFolders } from './state.js';
-import { emptyV3, writeEtcdMember } from './write-member.js';
-import type { NewEtcd } from './write-member.js';
+import { rejectRunningEtcd } from './refusals.js';
+import { resolveMemberDirs } from './state.js';
+import { createEmptyV3Machine, writeEtcdMember } from './write-member.js';
+import type { NewEtcdMember } from './write-member.js';
 
-export type BroughtFacts = {
+export type ImportSummary = {
   /** The source of the data: for example "etcd 3.5", just "etcd" if the version is unknown, or "Corral". */
   readonly origin: string;
   /** Summary of the v3 data. Omitted if the v3 API was never used. */
@@ -40,12 +40,12 @@ export type BroughtFacts = {
   readonly alarmsLeftOut: readonly string[];
 };
 
-export type BroughtData = {
-  readonly facts: BroughtFacts;
+export type ImportedData = {
+  readonly facts: ImportSummary;
   /** Writes a directory that can be passed to `--initial-data`. */
   readonly writeTo: (dir: string) => Promise<void>;
   /** Writes a data directory for a member that runs a real etcd. The v2 keys are not included. */
-  readonly writeForEtcd: (dir: string, etcd: NewEtcd) => Promise<void>;
+  readonly writeForEtcd: (dir: string, etcd: NewEtcdMember) => Promise<void>;
 };
 
 type Dependencies = { readonly clock: Clock; readonly logger: Logger; readonly pid: number };
@@ -53,7 +53,7 @@ type Dependencies = { readonly clock: Clock; readonly logger: Logger; readonly p
 const alarmNames: readonly string[] = ['NONE', 'NOSPACE', 'CORRUPT'];
 
 /** Reads a snapshot, or the data directory of a stopped member. Rejects with EtcdDataError. */
-export async function bringData(path: string, deps: Dependencies): Promise<BroughtData> {
+export async function importData(path: string, deps: Dependencies): Promise<ImportedData> {
   // The temp directory may not exist yet in a container.
   mkdirSync(tmpdir(), { recursive: true });
   const workDir = mkdtempSync(join(tmpdir(), 'corral-data-'));
@@ -61,7 +61,7 @@ export async function bringData(path: string, deps: Dependencies): Promise<Broug
     const dataPath = await findData(path, workDir);
     const isFromEtcd = isEtcdData({ dataDir: dataPath });
     const mtimeBefore = isFromEtcd ? latestMtime(dataPath) : 0;
-    if (isFromEtcd) refuseRunning({ dataDir: dataPath });
+    if (isFromEtcd) rejectRunningEtcd({ dataDir: dataPath });
     const data = await readInitialData(dataPath, { skipsHash: false, ...deps });
     // The file locks of an etcd in another container are not visible, so check for modifications as
     // well.
@@ -74,7 +74,8 @@ export async function bringData(path: string, deps: Dependencies): Promise<Broug
     return {
       facts: summarize(data, readAlarmNames(dataPath)),
       writeTo: (to) => writeSeedDir(data, to, deps),
-      writeForEtcd: (to, etcd) => writeEtcdMember(to, data.v3 ?? emptyV3(deps.clock), etcd),
+      writeForEtcd: (to, etcd) =>
+        writeEtcdMember(to, data.v3 ?? createEmptyV3Machine(deps.clock), etcd),
     };
   } catch (error) {
     throw withUserPath(path, workDir, error);
@@ -86,7 +87,7 @@ export async function bringData(path: string, deps: Dependencies): Promise<Broug
 /** Rewrites an error to mention the path that the user gave instead of the temporary paths in `workDir`. */
 function withUserPath(path: string, workDir: string, error: unknown): EtcdDataError {
   const code = error instanceof EtcdDataError ? error.code : 'E_ETCD_DAMAGED';
-  const message = [join(workDir, 'member'), join(workDir, snapshotName), workDir].reduce(
+  const message = [join(workDir, 'member'), join(workDir, v3SnapshotFileName), workDir].reduce(
     (result, tempPath) => result.replaceAll(tempPath, path),
     errorMessage(error),
   );
@@ -95,7 +96,7 @@ function withUserPath(path: string, workDir: string, error: unknown): EtcdDataEr
 }
 
 function latestMtime(dataDir: string): number {
-  const files = Object.values(memberFolders({ dataDir })).flatMap((dir) =>
+  const files = Object.values(resolveMemberDirs({ dataDir })).flatMap((dir) =>
     readdirSync(dir).map((name) => join(dir, name)),
   );
   return Math.max(...files.map((path) => statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0));
@@ -104,8 +105,8 @@ function latestMtime(dataDir: string): number {
 function readAlarmNames(dataPath: string): readonly string[] {
   const isFile = !statSync(dataPath).isDirectory();
   const candidates = [
-    join(dataPath, snapshotName),
-    join(memberFolders({ dataDir: dataPath }).snap, 'db'),
+    join(dataPath, v3SnapshotFileName),
+    join(resolveMemberDirs({ dataDir: dataPath }).snap, 'db'),
   ];
   const database = isFile ? dataPath : candidates.find((path) => existsSync(path));
   if (database === undefined) return [];
@@ -116,7 +117,7 @@ function readAlarmNames(dataPath: string): readonly string[] {
 function summarize(
   { origin, store, v3 }: InitialData,
   alarmsLeftOut: readonly string[],
-): BroughtFacts {
+): ImportSummary {
   const nodes = [...store.nodes()];
   const countKeysUnder = (prefix: string): number =>
     nodes.filter(({ path, value }) => value !== undefined && path.startsWith(`${prefix}/`)).length;
@@ -129,7 +130,7 @@ function summarize(
   };
 }
 
-function summarizeV3({ store, auth }: V3Machine): NonNullable<BroughtFacts['v3']> {
+function summarizeV3({ store, auth }: V3Machine): NonNullable<ImportSummary['v3']> {
   return {
     keys: store.keys,
     revision: store.revision,
@@ -148,5 +149,5 @@ async function writeSeedDir(
   const id = '1';
   const meta = { index: Math.max(index, 1), term: firstTerm, voters: [id] };
   const identity = { clusterId: id, memberId: id };
-  await beginWith({ dataDir: dir, ...deps }, { identity, meta, store, v3 });
+  await createMemberFromContent({ dataDir: dir, ...deps }, { identity, meta, store, v3 });
 }

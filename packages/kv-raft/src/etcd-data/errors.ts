@@ -27,6 +27,6 @@ export type EtcdDataErrorCode =
 export class EtcdDataError extends CodedError<EtcdDataErrorCode> {}
 
 /** Returns a readable reason for a failure to decode part of a file. */
-export function reasonOf(error: unknown): string {
+export function describeDecodeError(error: unknown): string {
   return error instanceof WireError ? error.reason : errorMessage(error);
 }

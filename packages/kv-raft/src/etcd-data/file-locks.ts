@@ -22,13 +22,13 @@ export function isLocked(path: string): boolean {
     const [fdinfo, mounts, locks] = [`self/fdinfo/${fd}`, 'self/mountinfo', 'locks'].map((name) =>
       readFileSync(`/proc/${name}`, 'utf8'),
     ) as [string, string, string];
-    return listsLock({ dev, ino, fdinfo, mounts, locks });
+    return isListedAsLocked({ dev, ino, fdinfo, mounts, locks });
   } finally {
     closeSync(fd);
   }
 }
 
-export function listsLock({ dev, ino, fdinfo, mounts, locks }: LockInfo): boolean {
+export function isListedAsLocked({ dev, ino, fdinfo, mounts, locks }: LockInfo): boolean {
   const device = findMountDevice(fdinfo, mounts) ?? splitDeviceNumber(dev);
   const hex = device.map((value) => value.toString(16).padStart(2, '0')).join(':');
   return locks.includes(` ${hex}:${ino} `);

@@ -19,15 +19,15 @@ import { createGunzip } from 'node:zlib';
 import { declaredDatabaseSize } from '@corral/etcd3';
 import { describeLimit, errorMessage, systemErrorCode } from '@corral/kit';
 import { EtcdDataError } from './errors.js';
-import { snapshotName } from './initial-data.js';
+import { v3SnapshotFileName } from './initial-data.js';
 
 /** Archive formats that the user must extract first, identified by the magic bytes at an offset. */
 const archiveFormats = [
-  { name: 'zstd', at: 0, bytes: '28b52ffd' },
-  { name: 'xz', at: 0, bytes: 'fd377a58' },
-  { name: 'bzip2', at: 0, bytes: '425a68' },
-  { name: 'zip', at: 0, bytes: '504b0304' },
-  { name: 'tar', at: 257, bytes: '7573746172' },
+  { name: 'zstd', offset: 0, bytes: '28b52ffd' },
+  { name: 'xz', offset: 0, bytes: 'fd377a58' },
+  { name: 'bzip2', offset: 0, bytes: '425a68' },
+  { name: 'zip', offset: 0, bytes: '504b0304' },
+  { name: 'tar', offset: 257, bytes: '7573746172' },
 ] as const;
 const gzipMagic = '1f8b';
 /** The size of a bbolt page. A valid database has several, so a smaller file cannot be one. */
@@ -63,7 +63,7 @@ async function findSnapshot(path: string, workDir: string): Promise<string> {
   }
   const header = readHeader(path);
   const isCompressed = header.toString('hex').startsWith(gzipMagic);
-  const snapshot = isCompressed ? join(workDir, snapshotName) : path;
+  const snapshot = isCompressed ? join(workDir, v3SnapshotFileName) : path;
   if (isCompressed) await decompress(path, snapshot);
   else rejectEmptyOrArchive(path, header);
   if (statSync(snapshot).size < pageBytes) throw notSnapshotError(path);
@@ -128,7 +128,7 @@ function rejectOversized(path: string, size: number, declaredMebibytes: number):
 function rejectEmptyOrArchive(path: string, header: Buffer): void {
   if (header.length === 0) throw corruptionError(`${path} is empty`, path);
   const hex = header.toString('hex', 0, headerBytes);
-  const archive = archiveFormats.find(({ at: offset, bytes }) => hex.startsWith(bytes, offset * 2));
+  const archive = archiveFormats.find(({ offset, bytes }) => hex.startsWith(bytes, offset * 2));
   if (archive === undefined) return;
   const article = archive.name === 'xz' ? 'an' : 'a';
   throw noDataError(`${path} is ${article} ${archive.name} archive: extract it first`, path);
@@ -147,7 +147,7 @@ function readHeader(path: string): Buffer {
 function findDataDir(path: string, workDir: string): string {
   const names = readdirSync(path);
   if (names.includes('member')) return checkMemberReadable(path, join(path, 'member'));
-  if (names.includes(snapshotName)) return path;
+  if (names.includes(v3SnapshotFileName)) return path;
   if (names.includes('snap')) {
     checkMemberReadable(path, path);
     symlinkSync(resolve(path), join(workDir, 'member'));
@@ -164,7 +164,7 @@ function findDataDir(path: string, workDir: string): string {
   }
   const reason = names.includes('proxy')
     ? 'is the data directory of a proxy, which has no keys'
-    : `contains no etcd data: it has neither a "member" directory nor a ${snapshotName} file`;
+    : `contains no etcd data: it has neither a "member" directory nor a ${v3SnapshotFileName} file`;
   throw noDataError(`${path} ${reason}`, path);
 }
 

@@ -5,12 +5,12 @@ import { open, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Clock, Logger } from '@corral/kit';
 import type { PlainNode } from '@corral/store';
-import { databaseOf } from '../api/v3/machine/snapshot-file.js';
+import { buildDatabaseFile } from '../api/v3/machine/snapshot-file.js';
 import type { V3Machine } from '../api/v3/machine/v3-machine.js';
 import { usersPath } from '../auth/auth-data.js';
 import { keysPrefix } from '../member/backend.js';
 import { readInitialData } from './initial-data.js';
-import { emptyV3, writeEtcdMember } from './write-member.js';
+import { createEmptyV3Machine, writeEtcdMember } from './write-member.js';
 
 export type EtcdFiles = {
   /** Path of the v3 snapshot, or undefined if there is no v3 data. */
@@ -52,13 +52,13 @@ const defaultMember = { name: 'default', peerUrls: ['http://localhost:2380'] };
  * Writes the data directory of a single-member cluster. The v2 keys are not included, and their
  * top-level paths are returned. `token` must be unique to this cluster.
  */
-export async function writeEtcdFolder(
+export async function writeEtcdDataDir(
   from: string,
   dir: string,
   { token, ...deps }: { readonly clock: Clock; readonly logger: Logger; readonly token: string },
 ): Promise<{ readonly v2Keys: readonly string[] }> {
   const { store, v3 } = await readInitialData(from, { skipsHash: false, ...deps });
-  await writeEtcdMember(dir, v3 ?? emptyV3(deps.clock), {
+  await writeEtcdMember(dir, v3 ?? createEmptyV3Machine(deps.clock), {
     own: defaultMember.name,
     members: [defaultMember],
     token,
@@ -71,7 +71,7 @@ export async function writeEtcdFolder(
 }
 
 async function writeSnapshot(v3: V3Machine, path: string): Promise<void> {
-  const database = await databaseOf(v3, { appliedIndex: 1, appliedTerm: 1 }, () =>
+  const database = await buildDatabaseFile(v3, { appliedIndex: 1, appliedTerm: 1 }, () =>
     Promise.resolve(),
   );
   const file = await open(path, 'wx', 0o600);
@@ -92,17 +92,17 @@ type SavedNode = {
 
 /** The import only copies keys, so each key gets the earliest expiration of itself and its parent directories. */
 function buildSavedTree(nodes: readonly PlainNode[]): SavedNode {
-  const root = { Children: emptyChildren(), soonest: Infinity };
+  const root = { Children: emptyChildren(), earliestExpiration: Infinity };
   const dirs = new Map([[keysPrefix, root]]);
   for (const { path, value, expiration = Infinity } of nodes) {
     const lastSlash = path.lastIndexOf('/');
     const parent = dirs.get(path.slice(0, lastSlash)) ?? root;
-    const earliestExpiration = Math.min(expiration, parent.soonest);
+    const earliestExpiration = Math.min(expiration, parent.earliestExpiration);
     const expiryField =
       earliestExpiration === Infinity
         ? {}
         : { ExpireTime: new Date(earliestExpiration).toISOString() };
-    const dir = { Children: emptyChildren(), soonest: earliestExpiration };
+    const dir = { Children: emptyChildren(), earliestExpiration };
     if (value === undefined) dirs.set(path, dir);
     parent.Children[path.slice(lastSlash + 1)] =
       value === undefined ? { Children: dir.Children } : { Value: value, ...expiryField };

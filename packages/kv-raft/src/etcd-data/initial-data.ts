@@ -13,13 +13,13 @@ import type { BootstrapPlan } from '../bootstrap/plan.js';
 import { readMember } from '../disk/read-member.js';
 import { Applier } from '../member/applier.js';
 import { clusterPrefix } from '../member/backend.js';
-import { historyMax } from '../config/limits.js';
+import { defaultWatchHistory } from '../config/limits.js';
 import { firstTerm } from '../member/members.js';
 import type { Members } from '../member/members.js';
-import { joined, snapshotOf } from './new-member.js';
-import type { FirstContent } from './new-member.js';
+import { addMemberChange, encodeInitialSnapshot } from './new-member.js';
+import type { InitialContent } from './new-member.js';
 import { isEtcdData } from './recognise.js';
-import { EtcdState, nameOf, readEtcdData, releaseOf } from './state.js';
+import { EtcdState, formatEtcdName, readEtcdData, toMajorMinor } from './state.js';
 import { readV3Data } from './v3-data.js';
 
 export type InitialData = {
@@ -38,7 +38,7 @@ export type InitialData = {
 type Dependencies = { readonly clock: Clock; readonly logger: Logger };
 
 /** A v3 snapshot with this name in a backup directory replaces the backup's own v3 keys. */
-export const snapshotName = 'snapshot.db';
+export const v3SnapshotFileName = 'snapshot.db';
 
 export type InitialDataOptions = {
   /** Whether to accept a snapshot with a missing or wrong hash. */
@@ -62,7 +62,7 @@ async function readSnapshotOrDir(
   { skipsHash, ...deps }: Dependencies & { readonly skipsHash: boolean },
 ): Promise<InitialData> {
   const isDir = statSync(path).isDirectory();
-  const snapshot = isDir ? join(path, snapshotName) : path;
+  const snapshot = isDir ? join(path, v3SnapshotFileName) : path;
   const hasSnapshot = existsSync(snapshot);
   const hasMember = isDir && (existsSync(join(path, 'member')) || !hasSnapshot);
   const data = hasMember ? await readDataDir(path, deps) : emptyInitialData();
@@ -73,19 +73,19 @@ async function readSnapshotOrDir(
 
 function readSnapshotOrigin(snapshot: string): string {
   using database = new DatabaseReader(snapshot, { skipsHash: true });
-  return nameOf({ version: releaseOf(database.clusterVersion()) });
+  return formatEtcdName({ version: toMajorMinor(database.clusterVersion()) });
 }
 
 /** Builds the initial state for the member described by `plan`. */
-export function contentFor(
+export function buildInitialContent(
   { index, store, members, v3 }: InitialData,
   plan: BootstrapPlan & { readonly kind: 'new' },
-): FirstContent {
-  for (const { id, peerUrls } of plan.members) members.applyChange(joined(id, peerUrls));
+): InitialContent {
+  for (const { id, peerUrls } of plan.members) members.applyChange(addMemberChange(id, peerUrls));
   const voters = plan.members.map(({ id }) => id);
   const meta = { index: Math.max(index, voters.length), term: firstTerm, voters };
   const content = { meta, store, v3 };
-  const clusterId = clusterIdWithData(plan.clusterId, snapshotOf(content));
+  const clusterId = clusterIdWithData(plan.clusterId, encodeInitialSnapshot(content));
   return { identity: { clusterId, memberId: plan.memberId }, ...content };
 }
 
@@ -113,7 +113,7 @@ async function readEtcdDataDir(
     readV3Data(path, entries, clock),
   );
   const { state, index, v3 } = data;
-  return { index, store: state.store, members: state.members, v3, origin: nameOf(data) };
+  return { index, store: state.store, members: state.members, v3, origin: formatEtcdName(data) };
 }
 
 /** Applies every log entry, even those not known to be committed, as a backup does. */
@@ -123,7 +123,7 @@ async function readCorralDataDir(
 ): Promise<InitialData> {
   const { snapshot, entries } = await readMember({ from: { dataDir } }, logger);
   const v3 = new V3Machine({ clock, defer: (run) => run() });
-  const applier = new Applier(noopListener, { historyMax, v3 });
+  const applier = new Applier(noopListener, { historyMax: defaultWatchHistory, v3 });
   if (snapshot !== undefined) applier.restore(snapshot.meta, snapshot.chunks);
   for (const entry of entries) {
     if (entry.index > applier.appliedIndex) applier.apply(entry);

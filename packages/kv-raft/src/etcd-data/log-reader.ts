@@ -2,11 +2,11 @@
 // bad record is classified as a torn tail or as corruption by the same rules as in etcd.
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { MessageType, int, partsOf, uid, uint } from '@corral/etcd3';
+import { MessageType, int, readDelimitedFields, uid, uint } from '@corral/etcd3';
 import type { MessageOf } from '@corral/etcd3';
 import { extendCrc32c } from '@corral/kit';
 import { parseSegmentName } from '../disk/segment.js';
-import { EtcdDataError, reasonOf } from './errors.js';
+import { EtcdDataError, describeDecodeError } from './errors.js';
 import { readMemberFile } from './member-file.js';
 
 export type EtcdEntry = {
@@ -36,7 +36,7 @@ const recordHardState = new MessageType('HardState', { term: uint(1), commit: ui
 const entryHeader = new MessageType('Entry', { type: int(1), term: uint(2), index: uint(3) });
 
 type ReadState = {
-  readonly after: number;
+  readonly afterIndex: number;
   readonly entries: EtcdEntry[];
   metadata: MessageOf<typeof recordMetadata> | undefined;
   hardState: MessageOf<typeof recordHardState> | undefined;
@@ -52,7 +52,7 @@ const emptyBuffer = Buffer.alloc(0);
 export async function readEtcdLog(walDir: string, afterIndex: number): Promise<EtcdLog> {
   const segments = await listSegmentsAfter(walDir, afterIndex);
   const state: ReadState = {
-    after: afterIndex,
+    afterIndex,
     entries: [],
     metadata: undefined,
     hardState: undefined,
@@ -62,7 +62,7 @@ export async function readEtcdLog(walDir: string, afterIndex: number): Promise<E
   for (const segment of segments) {
     const path = join(walDir, segment.name);
     torn = readSegment(
-      await readMemberFile(path, advice),
+      await readMemberFile(path, corruptionAdvice),
       path,
       state,
       segment === segments.at(-1),
@@ -72,7 +72,7 @@ export async function readEtcdLog(walDir: string, afterIndex: number): Promise<E
   if (metadata === undefined) {
     throw new EtcdDataError(
       'E_ETCD_DAMAGED',
-      `the log in ${walDir} has no member metadata${advice}`,
+      `the log in ${walDir} has no member metadata${corruptionAdvice}`,
     );
   }
   const commit = hardState?.commit ?? 0;
@@ -80,7 +80,7 @@ export async function readEtcdLog(walDir: string, afterIndex: number): Promise<E
   if (commit > lastIndex) {
     throw new EtcdDataError(
       'E_ETCD_DAMAGED',
-      `the log in ${walDir} ends at entry ${lastIndex}, but entry ${commit} was committed${advice}`,
+      `the log in ${walDir} ends at entry ${lastIndex}, but entry ${commit} was committed${corruptionAdvice}`,
     );
   }
   return {
@@ -94,7 +94,7 @@ export async function readEtcdLog(walDir: string, afterIndex: number): Promise<E
 }
 
 /** Recovery advice that is appended to error messages about corrupt data. */
-export const advice =
+export const corruptionAdvice =
   '. Nothing was changed. Use the data directory of another member, or a backup';
 
 /** Lists the segments that hold the entries after `afterIndex`. */
@@ -113,7 +113,7 @@ async function listSegmentsAfter(walDir: string, afterIndex: number): Promise<re
     firstNeeded < 0 ? `after entry ${afterIndex}` : `before ${segments[gapIndex]?.name ?? ''}`;
   throw new EtcdDataError(
     'E_ETCD_DAMAGED',
-    `a log file is missing in ${walDir} ${location}${advice}`,
+    `a log file is missing in ${walDir} ${location}${corruptionAdvice}`,
     {
       details: { isStartMissing: firstNeeded < 0 },
     },
@@ -139,11 +139,11 @@ function readSegment(
     } catch (error) {
       const isTorn = end > bytes.length || hasZeroedSector(bytes, start, end);
       if (isLast && isTorn) return { path, offset };
-      const lastIndex = state.entries.at(-1)?.index ?? state.after;
+      const lastIndex = state.entries.at(-1)?.index ?? state.afterIndex;
       throw new EtcdDataError(
         'E_ETCD_DAMAGED',
-        `${path} is damaged at offset ${offset}: ${reasonOf(error)}. Entries up to ${lastIndex} are ` +
-          `readable${advice}`,
+        `${path} is damaged at offset ${offset}: ${describeDecodeError(error)}. Entries up to ${lastIndex} are ` +
+          `readable${corruptionAdvice}`,
         { cause: error, details: { path, offset, lastReadableIndex: lastIndex } },
       );
     }
@@ -175,7 +175,7 @@ function applyRecord(record: Buffer, state: ReadState): void {
     state.crc = expectedCrc;
     return;
   }
-  const data = partsOf(record).get(3) ?? emptyBuffer;
+  const data = readDelimitedFields(record).get(3) ?? emptyBuffer;
   const crc = extendCrc32c(state.crc, data);
   if (crc !== expectedCrc) throw new Error('the checksum does not match');
   if (type === recordType.entry) addEntry(data, state);
@@ -188,11 +188,11 @@ function applyRecord(record: Buffer, state: ReadState): void {
 /** Appends an entry, replacing any entries from its index on, which an earlier leader wrote. */
 function addEntry(entry: Buffer, state: ReadState): void {
   const { type, term, index } = entryHeader.decode(entry);
-  const position = index - state.after - 1;
+  const position = index - state.afterIndex - 1;
   if (position < 0) return;
   if (position > state.entries.length) throw new Error(`entries before ${index} are missing`);
   state.entries.length = position;
-  state.entries.push({ index, term, type, data: partsOf(entry).get(4) ?? emptyBuffer });
+  state.entries.push({ index, term, type, data: readDelimitedFields(entry).get(4) ?? emptyBuffer });
 }
 
 /** Detects a torn write. A crash leaves entire sectors unwritten, and those contain only zeros. */

@@ -3,7 +3,7 @@
 // one of its members.
 import type { MembershipChange, SnapshotMeta } from '@corral/raft';
 import type { SnapshotInProgress, Store } from '@corral/store';
-import { beginStateSnapshot } from '../disk/state-snapshot.js';
+import { startStateSnapshot } from '../disk/state-snapshot.js';
 import { clusterId, memberId } from '../member/ids.js';
 import { createMember } from '../disk/data-dir.js';
 import type { DataDirOptions } from '../disk/data-dir.js';
@@ -25,17 +25,17 @@ export async function createFromEtcd(
   data: EtcdData,
   { peerUrls, token }: { readonly peerUrls: readonly string[]; readonly token: string },
 ): Promise<Identity> {
-  const urls = ownMember(data)?.peerUrls ?? peerUrls;
+  const urls = findLocalMember(data)?.peerUrls ?? peerUrls;
   const nodeId = memberId(urls, token);
   const identity = { memberId: nodeId, clusterId: clusterId([nodeId]) };
   replaceMembers(data, nodeId, urls);
   const [index, term] = [Math.max(1, data.index), Math.max(1, data.term)];
   const meta = { index, term, voters: [nodeId] };
-  await beginWith(options, { identity, meta, store: data.state.store, v3: data.v3 });
+  await createMemberFromContent(options, { identity, meta, store: data.state.store, v3: data.v3 });
   return identity;
 }
 
-export type FirstContent = {
+export type InitialContent = {
   readonly identity: Identity;
   readonly meta: SnapshotMeta;
   readonly store: Store;
@@ -43,33 +43,36 @@ export type FirstContent = {
 };
 
 /** Creates a member whose log consists of a single snapshot of `content`. */
-export async function beginWith(options: DataDirOptions, content: FirstContent): Promise<void> {
+export async function createMemberFromContent(
+  options: DataDirOptions,
+  content: InitialContent,
+): Promise<void> {
   const { identity, meta } = content;
-  const chunks = snapshotOf(content);
+  const chunks = encodeInitialSnapshot(content);
   const hardState = { term: meta.term, vote: undefined, commit: meta.index };
   await createMember(options, { identity, hardState, snapshot: { meta, chunks }, entries: [] });
 }
 
 /** Deterministic: equal content produces equal chunks. */
-export function snapshotOf({
+export function encodeInitialSnapshot({
   meta,
   store,
   v3,
-}: Omit<FirstContent, 'identity'>): Iterable<Uint8Array> {
+}: Omit<InitialContent, 'identity'>): Iterable<Uint8Array> {
   const extraSections =
     v3 === undefined ? [] : [{ tag: 'v3' as const, source: v3.beginSnapshot() }];
   const state = { index: meta.index, sessions: [] };
-  return drainSnapshot(beginStateSnapshot(state, store.beginSnapshot(), extraSections));
+  return drainSnapshot(startStateSnapshot(state, store.beginSnapshot(), extraSections));
 }
 
 /** Builds the membership change that adds an initial member. */
-export function joined(nodeId: string, peerUrls: readonly string[]): MembershipChange {
+export function addMemberChange(nodeId: string, peerUrls: readonly string[]): MembershipChange {
   const context = encodeChangeContext({ peerUrls, session: 0, sequence: 0 });
   return { kind: 'add', node: nodeId, context };
 }
 
 /** Returns the member that owned the data directory, or undefined for a backup. */
-export function ownMember({ members, memberId: localId }: EtcdData): Member | undefined {
+export function findLocalMember({ members, memberId: localId }: EtcdData): Member | undefined {
   return members.find(({ id }) => id === localId);
 }
 
@@ -78,8 +81,9 @@ function replaceMembers(
   nodeId: string,
   urls: readonly string[],
 ): void {
-  for (const { id } of members) state.members.applyChange({ ...joined(id, []), kind: 'remove' });
-  state.members.applyChange(joined(nodeId, urls));
+  for (const { id } of members)
+    state.members.applyChange({ ...addMemberChange(id, []), kind: 'remove' });
+  state.members.applyChange(addMemberChange(nodeId, urls));
   state.store.apply(clusterVersionCommand(clusterVersion));
 }
 

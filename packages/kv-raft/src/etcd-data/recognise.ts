@@ -3,12 +3,12 @@
 import { closeSync, existsSync, openSync, readSync, readdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { parseSegmentName } from '../disk/segment.js';
-import type { MemberFolders } from '../disk/data-dir.js';
+import type { MemberDirs } from '../disk/data-dir.js';
 
 /** Every etcd WAL starts with a CRC record (type 4), whose length is in the first byte. */
-const firstRecord = { lengthMost: 8, offset: 8, bytes: Buffer.from([0x08, 0x04, 0x10]) } as const;
+const firstRecord = { lengthMax: 8, offset: 8, bytes: Buffer.from([0x08, 0x04, 0x10]) } as const;
 
-export function isEtcdData({ dataDir, walDir }: MemberFolders): boolean {
+export function isEtcdData({ dataDir, walDir }: MemberDirs): boolean {
   const logDir = walDir ?? join(dataDir, 'member', 'wal');
   if (!existsSync(join(dataDir, 'member'))) return false;
   try {
@@ -26,7 +26,7 @@ export function isEtcdData({ dataDir, walDir }: MemberFolders): boolean {
  * Returns the directories that a real etcd's data is imported into. They are siblings of the
  * originals, which are left unchanged.
  */
-export function besideEtcd({ dataDir, walDir }: MemberFolders): MemberFolders {
+export function importTargetDirs({ dataDir, walDir }: MemberDirs): MemberDirs {
   const siblingPath = (path: string): string => `${resolve(path)}.corral`;
   return {
     dataDir: siblingPath(dataDir),
@@ -35,7 +35,7 @@ export function besideEtcd({ dataDir, walDir }: MemberFolders): MemberFolders {
 }
 
 function hasEtcdWalPrefix(path: string): boolean {
-  const { lengthMost: lengthMax, offset, bytes } = firstRecord;
+  const { lengthMax, offset, bytes } = firstRecord;
   const prefix = Buffer.alloc(offset + bytes.length);
   const fd = openSync(path, 'r');
   try {

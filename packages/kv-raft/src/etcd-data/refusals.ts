@@ -6,17 +6,17 @@ import { systemErrorCode } from '@corral/kit';
 import type { Logger } from '@corral/kit';
 import { parseSegmentName } from '../disk/segment.js';
 import { parseSnapshotName } from '../disk/snapshots.js';
-import { EtcdDataError, reasonOf } from './errors.js';
+import { EtcdDataError, describeDecodeError } from './errors.js';
 import { isLocked } from './file-locks.js';
-import { advice, readEtcdLog } from './log-reader.js';
-import { ownMember } from './new-member.js';
-import type { MemberFolders } from '../disk/data-dir.js';
+import { corruptionAdvice, readEtcdLog } from './log-reader.js';
+import { findLocalMember } from './new-member.js';
+import type { MemberDirs } from '../disk/data-dir.js';
 import { readEtcdRequest } from './requests.js';
-import { memberFolders, nameOf } from './state.js';
+import { resolveMemberDirs, formatEtcdName } from './state.js';
 import type { EtcdData } from './state.js';
 
 /** Returns instructions for importing the data into a different location. */
-export function elsewhere({ dataDir, walDir }: MemberFolders): string {
+export function copyElsewhereAdvice({ dataDir, walDir }: MemberDirs): string {
   const walFlag = walDir === undefined ? '' : ` --wal-dir ${walDir}`;
   return (
     `copy it to another location: run "etcd2 backup --data-dir ${dataDir}${walFlag} ` +
@@ -29,7 +29,7 @@ export function elsewhere({ dataDir, walDir }: MemberFolders): string {
  * Rejects a directory that is a mount point, such as a volume. Its sibling would be on another file
  * system, which may not be persistent.
  */
-export function refuseOtherDisk(dirs: MemberFolders): void {
+export function rejectMountPoint(dirs: MemberDirs): void {
   for (const path of [dirs.dataDir, dirs.walDir]) {
     if (path === undefined) continue;
     if (statSync(path).dev === statSync(dirname(resolve(path))).dev) continue;
@@ -37,15 +37,15 @@ export function refuseOtherDisk(dirs: MemberFolders): void {
       'E_ETCD_PLACE',
       `${path} contains data of a real etcd, which would be imported into ` +
         `${resolve(path)}.corral, but that path is on another file system. To migrate the ` +
-        `data, ${elsewhere(dirs)}`,
+        `data, ${copyElsewhereAdvice(dirs)}`,
       { details: { path } },
     );
   }
 }
 
 /** If etcd kept running, both servers would accept writes, and etcd's would be missing from the import. */
-export function refuseRunning(dirs: MemberFolders): void {
-  if (!isWalLocked(memberFolders(dirs).wal)) return;
+export function rejectRunningEtcd(dirs: MemberDirs): void {
+  if (!isWalLocked(resolveMemberDirs(dirs).wal)) return;
   throw new EtcdDataError(
     'E_ETCD_RUNNING',
     `a real etcd is using ${dirs.dataDir}: its log is locked. Stop it first; its data ` +
@@ -55,13 +55,13 @@ export function refuseRunning(dirs: MemberFolders): void {
 }
 
 /** Rejects backups and data from a multi-member cluster, where each member would start a separate cluster. */
-export function refuseMembers(dataDir: string, data: EtcdData): void {
-  const localMember = ownMember(data);
+export function requireSingleMember(dataDir: string, data: EtcdData): void {
+  const localMember = findLocalMember(data);
   const otherMembers = data.members
     .filter((member) => member !== localMember)
     .sort((a, b) => (a.name < b.name ? -1 : 1));
   if (localMember !== undefined && otherMembers.length === 0) return;
-  const etcdName = `a real ${nameOf(data)}`;
+  const etcdName = `a real ${formatEtcdName(data)}`;
   const forceAdvice = 'start once with --force-new-cluster';
   if (localMember === undefined) {
     const problem = `${dataDir} is a backup of ${etcdName}, or its member was removed from its cluster`;
@@ -85,7 +85,7 @@ export function refuseMembers(dataDir: string, data: EtcdData): void {
 }
 
 /** Records which etcd member was imported, and up to which point in its log. Stored as JSON. */
-export type TakenOver = {
+export type ImportRecord = {
   readonly memberId: string;
   /** The index of the last imported entry. */
   readonly index: number;
@@ -95,19 +95,22 @@ export type TakenOver = {
   readonly hasV3?: boolean;
 };
 
-export function takenOver(from: MemberFolders, { memberId, index, v3 }: EtcdData): TakenOver {
-  const changedAt = lastWalMtime(memberFolders(from).wal);
+export function createImportRecord(
+  from: MemberDirs,
+  { memberId, index, v3 }: EtcdData,
+): ImportRecord {
+  const changedAt = lastWalMtime(resolveMemberDirs(from).wal);
   return { memberId, index, changedAt, hasV3: v3 !== undefined };
 }
 
 /** Rejects if the real etcd accepted writes after the import, because the new directory does not have them. */
-export async function refuseChanged(
-  from: MemberFolders,
+export async function rejectChangedSource(
+  from: MemberDirs,
   dataDir: string,
-  record: TakenOver,
+  record: ImportRecord,
   logger: Logger,
 ): Promise<void> {
-  if (lastWalMtime(memberFolders(from).wal) === record.changedAt) return;
+  if (lastWalMtime(resolveMemberDirs(from).wal) === record.changedAt) return;
   let change: string | undefined;
   try {
     change = await describeChangesSince(from, record);
@@ -117,7 +120,7 @@ export async function refuseChanged(
     logger.warn(
       `cannot determine whether a real etcd wrote to ${from.dataDir} after its data was ` +
         `imported into ${dataDir}, which this member uses: ` +
-        `${reasonOf(error).replace(advice, '')}. If it did, this member does not have ` +
+        `${describeDecodeError(error).replace(corruptionAdvice, '')}. If it did, this member does not have ` +
         'those writes',
     );
   }
@@ -132,12 +135,12 @@ export async function refuseChanged(
 }
 
 async function describeChangesSince(
-  from: MemberFolders,
-  record: TakenOver,
+  from: MemberDirs,
+  record: ImportRecord,
 ): Promise<string | undefined> {
   const laterWrites = 'later writes of a real etcd';
   try {
-    const { memberId, entries } = await readEtcdLog(memberFolders(from).wal, record.index);
+    const { memberId, entries } = await readEtcdLog(resolveMemberDirs(from).wal, record.index);
     if (memberId !== record.memberId) return 'keys of another real etcd';
     const writes = entries.filter(({ type, data }) => {
       const request = type === 0 ? readEtcdRequest(data) : undefined;
@@ -154,8 +157,8 @@ async function describeChangesSince(
 }
 
 /** etcd eventually purges the start of its log. The file names then still show whether it advanced past `index`. */
-function hasFilesAfter(from: MemberFolders, index: number): boolean {
-  const { wal, snap } = memberFolders(from);
+function hasFilesAfter(from: MemberDirs, index: number): boolean {
+  const { wal, snap } = resolveMemberDirs(from);
   return (
     listDirOrEmpty(wal).some((name) => (parseSegmentName(name)?.firstIndex ?? 0) > index + 1) ||
     listDirOrEmpty(snap).some((name) => (parseSnapshotName(name)?.index ?? 0) > index)

@@ -1,9 +1,19 @@
 // Decodes the request in an etcd log entry. A v2 request is stored either directly, or inside the
 // wrapper that etcd 3 uses for both APIs.
-import { MessageType, bool, id, inner, list, partsOf, text, uid, uint } from '@corral/etcd3';
+import {
+  MessageType,
+  bool,
+  id,
+  inner,
+  list,
+  readDelimitedFields,
+  text,
+  uid,
+  uint,
+} from '@corral/etcd3';
 import type { MessageOf } from '@corral/etcd3';
 import type { Command } from '@corral/store';
-import { clusterVersionCommand, publishCommand, saysNothing } from '../member/members.js';
+import { clusterVersionCommand, publishCommand, defaultCapabilities } from '../member/members.js';
 import { EtcdDataError } from './errors.js';
 
 /** Undefined for an entry that does not change the v2 store. */
@@ -50,7 +60,7 @@ const knownFields = [
 export function readEtcdRequest(data: Buffer): EtcdRequest {
   // A new leader appends an empty entry.
   if (data.length === 0) return undefined;
-  const fields = partsOf(data);
+  const fields = readDelimitedFields(data);
   // Field 2 is either a v2 method name or an embedded v2 request. No method name is a valid encoded
   // request.
   const field2 = fields.get(2);
@@ -81,7 +91,7 @@ function toClusterCommand(fields: ReadonlyMap<number, Buffer>): Command | undefi
     id: memberId.toString(16),
     name,
     clientUrls,
-    understands: saysNothing,
+    capabilities: defaultCapabilities,
   });
 }
 

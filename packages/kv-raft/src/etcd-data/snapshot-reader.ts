@@ -1,12 +1,12 @@
 // Finds the newest intact snapshot of a real etcd, and converts the v2 store in it to `PlainContent`.
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { MessageType, inner, partsOf, text, uint } from '@corral/etcd3';
+import { MessageType, inner, readDelimitedFields, text, uint } from '@corral/etcd3';
 import { extendCrc32c } from '@corral/kit';
 import type { Logger } from '@corral/kit';
 import type { Event, NodeView, PlainContent, PlainNode, StoreStats } from '@corral/store';
 import { parseSnapshotName } from '../disk/snapshots.js';
-import { EtcdDataError, reasonOf } from './errors.js';
+import { EtcdDataError, describeDecodeError } from './errors.js';
 import { readMemberFile } from './member-file.js';
 
 export type EtcdSnapshot = {
@@ -16,7 +16,7 @@ export type EtcdSnapshot = {
 };
 
 /** Returns undefined if there is no snapshot. Like etcd, skips corrupt snapshots. */
-export async function newestEtcdSnapshot(
+export async function readNewestEtcdSnapshot(
   snapDir: string,
   logger: Logger,
 ): Promise<EtcdSnapshot | undefined> {
@@ -30,7 +30,7 @@ export async function newestEtcdSnapshot(
       // cause a misleading error about the log.
       if (error instanceof EtcdDataError) throw error;
       const message = 'an etcd snapshot is damaged; trying the previous one';
-      logger.warn(message, { path, error: reasonOf(error) });
+      logger.warn(message, { path, error: describeDecodeError(error) });
     }
   }
   return undefined;
@@ -44,7 +44,7 @@ const snapshot = new MessageType('Snapshot', {
 });
 
 function readSnapshot(bytes: Buffer): EtcdSnapshot {
-  const content = partsOf(bytes).get(2);
+  const content = readDelimitedFields(bytes).get(2);
   if (content === undefined) throw new Error('it is empty');
   if (extendCrc32c(0, content) !== fileHeader.decode(bytes).crc) {
     throw new Error('the checksum does not match');

@@ -12,18 +12,18 @@ import type { Command } from '@corral/store';
 import type { V3Machine } from '../api/v3/machine/v3-machine.js';
 import { clusterPrefix, keysPrefix } from '../member/backend.js';
 import type { Member } from '../member/backend.js';
-import { historyMax } from '../config/limits.js';
+import { defaultWatchHistory } from '../config/limits.js';
 import { Members, encodeChangeContext } from '../member/members.js';
-import { EtcdDataError, reasonOf } from './errors.js';
-import { advice, readEtcdLog } from './log-reader.js';
+import { EtcdDataError, describeDecodeError } from './errors.js';
+import { corruptionAdvice, readEtcdLog } from './log-reader.js';
 import type { EtcdEntry, EtcdLog } from './log-reader.js';
 import { readEtcdRequest } from './requests.js';
-import { newestEtcdSnapshot } from './snapshot-reader.js';
+import { readNewestEtcdSnapshot } from './snapshot-reader.js';
 
 export type EtcdDirs = { readonly dataDir: string; readonly walDir?: string | undefined };
 
 /** Returns the paths of a member's WAL and snapshot directories. */
-export function memberFolders({ dataDir, walDir }: EtcdDirs): {
+export function resolveMemberDirs({ dataDir, walDir }: EtcdDirs): {
   readonly wal: string;
   readonly snap: string;
 } {
@@ -44,7 +44,10 @@ const confChange = new MessageType('ConfChange', {
 const changeType = { add: 0, remove: 1, update: 2, addLearner: 3 } as const;
 
 export class EtcdState {
-  readonly store = new Store({ namespaces: [clusterPrefix, keysPrefix], historyMax });
+  readonly store = new Store({
+    namespaces: [clusterPrefix, keysPrefix],
+    historyMax: defaultWatchHistory,
+  });
   readonly members = new Members(this.store);
   /** The number of v3 requests seen. They are not applied here, because the v3 API has a separate store. */
   v3Requests = 0;
@@ -129,12 +132,12 @@ export type EtcdData = {
 export type ReadV3 = (path: string, entries: readonly EtcdEntry[]) => V3Machine;
 
 /** Shortens a version such as "3.4.27" to "3.4". */
-export function releaseOf(version = ''): string | undefined {
+export function toMajorMinor(version = ''): string | undefined {
   return /^\d+\.\d+/.exec(version)?.[0];
 }
 
 /** Returns a name such as "etcd 3.4", or just "etcd" if the version is unknown. */
-export function nameOf({ version }: Pick<EtcdData, 'version'>): string {
+export function formatEtcdName({ version }: Pick<EtcdData, 'version'>): string {
   return version === undefined ? 'etcd' : `etcd ${version}`;
 }
 
@@ -152,7 +155,7 @@ export async function readEtcdData(
   } catch (error) {
     if (error instanceof EtcdDataError) throw error;
     if (error instanceof DatabaseError) {
-      const message = `${error.message.replace(/\.$/, '')}${advice}`;
+      const message = `${error.message.replace(/\.$/, '')}${corruptionAdvice}`;
       throw new EtcdDataError('E_ETCD_DAMAGED', message, { cause: error, details: error.details });
     }
     throw new EtcdDataError(
@@ -169,12 +172,12 @@ async function readFiles(
   logger: Logger,
   readV3: ReadV3 | undefined,
 ): Promise<EtcdData> {
-  const { wal, snap } = memberFolders(dirs);
+  const { wal, snap } = resolveMemberDirs(dirs);
   // Check the version first, because a newer etcd's files may look corrupt. For example, 3.8 writes
   // no .snap files.
   const storedVersions = readDatabaseVersions(join(snap, 'db'));
   for (const storedVersion of storedVersions) rejectNewerVersion(dirs, storedVersion);
-  const snapshot = await newestEtcdSnapshot(snap, logger);
+  const snapshot = await readNewestEtcdSnapshot(snap, logger);
   const log = await readEtcdLog(wal, snapshot?.index ?? 0).catch((error: unknown) => {
     throw storedVersions.includes(`${newestSupportedVersion.major}.${newestSupportedVersion.minor}`)
       ? withUpgradeHint(error)
@@ -191,7 +194,7 @@ async function readFiles(
   state.members.reload();
   applyAll(state, log, wal);
   const lastPosition = log.entries.at(-1) ?? snapshot ?? { index: 0, term: 0 };
-  const version = releaseOf(state.members.clusterVersion);
+  const version = toMajorMinor(state.members.clusterVersion);
   rejectNewerVersion(dirs, version);
   const database = findDatabase(snap, snapshot?.index ?? 0);
   const hasV3 = state.v3Requests > 0 || hasV3Keys(database);
@@ -256,7 +259,7 @@ function readDatabaseVersions(path: string): readonly string[] {
   try {
     using database = new DatabaseReader(path, { skipsHash: true });
     return [database.storageVersion(), database.clusterVersion()].flatMap(
-      (version) => releaseOf(version) ?? [],
+      (version) => toMajorMinor(version) ?? [],
     );
   } catch {
     return [];
@@ -292,10 +295,10 @@ function applyAll(state: EtcdState, log: EtcdLog, walDir: string): void {
       state.apply(entry);
     } catch (error) {
       const isNewer = error instanceof EtcdDataError;
-      const message = `cannot apply entry ${entry.index} of the log in ${walDir}: ${reasonOf(error)}`;
+      const message = `cannot apply entry ${entry.index} of the log in ${walDir}: ${describeDecodeError(error)}`;
       throw new EtcdDataError(
         isNewer ? error.code : 'E_ETCD_DAMAGED',
-        `${message}${isNewer ? mirrorAdvice : advice}`,
+        `${message}${isNewer ? mirrorAdvice : corruptionAdvice}`,
         { cause: error },
       );
     }

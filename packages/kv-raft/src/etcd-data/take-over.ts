@@ -4,38 +4,38 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { errorMessage } from '@corral/kit';
 import { DiskError } from '../disk/errors.js';
-import { holdDataDir } from '../disk/hold.js';
+import { acquireDataDir } from '../disk/hold.js';
 import type { StartOptions } from '../bootstrap/start-options.js';
 import { EtcdDataError } from './errors.js';
 import { createFromEtcd } from './new-member.js';
-import { besideEtcd } from './recognise.js';
-import type { MemberFolders } from '../disk/data-dir.js';
+import { importTargetDirs } from './recognise.js';
+import type { MemberDirs } from '../disk/data-dir.js';
 import {
-  elsewhere,
-  refuseChanged,
-  refuseMembers,
-  refuseOtherDisk,
-  refuseRunning,
-  takenOver,
+  copyElsewhereAdvice,
+  rejectChangedSource,
+  requireSingleMember,
+  rejectMountPoint,
+  rejectRunningEtcd,
+  createImportRecord,
 } from './refusals.js';
-import type { TakenOver } from './refusals.js';
-import { hasV3Keys, memberFolders, nameOf, readEtcdData } from './state.js';
+import type { ImportRecord } from './refusals.js';
+import { hasV3Keys, resolveMemberDirs, formatEtcdName, readEtcdData } from './state.js';
 import type { EtcdData, ReadV3 } from './state.js';
 
 /** The file in the new directory that records how much of etcd's log was imported. */
 const importRecordName = 'taken-over.json';
 
 /** Returns the directories that this member will use. Rejects with EtcdDataError or DiskError. */
-export async function takeOver(options: StartOptions): Promise<MemberFolders> {
+export async function importEtcdDataDir(options: StartOptions): Promise<MemberDirs> {
   const { config, logger } = options;
-  const dirs = besideEtcd(config);
+  const dirs = importTargetDirs(config);
   const { dataDir } = dirs;
-  refuseRunning(config);
+  rejectRunningEtcd(config);
   if (existsSync(join(dataDir, 'member'))) {
     const record = readImportRecord(dataDir);
-    if (record !== undefined) await refuseChanged(config, dataDir, record, logger);
+    if (record !== undefined) await rejectChangedSource(config, dataDir, record, logger);
     const wasV3Skipped = config.enableV3 && record?.hasV3 !== true;
-    if (wasV3Skipped && hasV3Keys(join(memberFolders(config).snap, 'db'))) {
+    if (wasV3Skipped && hasV3Keys(join(resolveMemberDirs(config).snap, 'db'))) {
       logger.warn(
         `${dataDir} was created without the v3 keys in ${config.dataDir}. To import them ` +
           `as well, move ${dataDir} away; this discards everything that was written to it`,
@@ -44,12 +44,12 @@ export async function takeOver(options: StartOptions): Promise<MemberFolders> {
     logger.info(`using ${dataDir}, which was imported from the etcd data in ${config.dataDir}`);
     return dirs;
   }
-  refuseOtherDisk(config);
+  rejectMountPoint(config);
   const data = await readEtcdData(config, logger, await loadV3Reader(options));
-  if (!config.forceNewCluster) refuseMembers(config.dataDir, data);
+  if (!config.forceNewCluster) requireSingleMember(config.dataDir, data);
   await createImportedMember(options, dirs, data);
   logger.info(
-    `imported the keys, users and roles of a real ${nameOf(data)} from ` +
+    `imported the keys, users and roles of a real ${formatEtcdName(data)} from ` +
       `${config.dataDir}, which was not modified. This member uses ${dataDir}, as a ` +
       'one-member cluster. Add other members with "etcdctl member add"',
     { dataDir, entries: data.index, keptUncommitted: data.keptUncommitted },
@@ -66,7 +66,7 @@ async function loadV3Reader({ config, clock }: StartOptions): Promise<ReadV3 | u
 
 async function createImportedMember(
   options: StartOptions,
-  to: MemberFolders,
+  to: MemberDirs,
   data: EtcdData,
 ): Promise<void> {
   const { config, clock, logger, pid } = options;
@@ -77,8 +77,8 @@ async function createImportedMember(
   const newMember = { peerUrls: config.initialAdvertisePeerUrls, token: `corral ${data.memberId}` };
   let lock: { release(): void } | undefined;
   try {
-    lock = await holdDataDir(diskOptions);
-    const record = JSON.stringify(takenOver(config, data));
+    lock = await acquireDataDir(diskOptions);
+    const record = JSON.stringify(createImportRecord(config, data));
     writeFileSync(join(dataDir, importRecordName), record, { mode: 0o600, flush: true });
     await createFromEtcd(diskOptions, data, newMember);
   } catch (error) {
@@ -86,9 +86,9 @@ async function createImportedMember(
     if (lock !== undefined) rmSync(join(dataDir, 'member.tmp'), { recursive: true, force: true });
     throw new EtcdDataError(
       'E_ETCD_PLACE',
-      `cannot import the data of a real ${nameOf(data)} from ${config.dataDir}, which ` +
+      `cannot import the data of a real ${formatEtcdName(data)} from ${config.dataDir}, which ` +
         `was not modified: ${errorMessage(error)}. Free up space there, or ` +
-        elsewhere(config),
+        copyElsewhereAdvice(config),
       { cause: error, details: { dataDir } },
     );
   } finally {
@@ -101,9 +101,9 @@ function isLockedError(error: unknown): boolean {
 }
 
 /** Returns undefined if the record is missing or unreadable. */
-function readImportRecord(dataDir: string): TakenOver | undefined {
+function readImportRecord(dataDir: string): ImportRecord | undefined {
   try {
-    return JSON.parse(readFileSync(join(dataDir, importRecordName), 'utf8')) as TakenOver;
+    return JSON.parse(readFileSync(join(dataDir, importRecordName), 'utf8')) as ImportRecord;
   } catch {
     return undefined;
   }

@@ -1,9 +1,15 @@
 // Reads the v3 data of a real etcd: its database, plus the logged requests that are not in the
 // database yet, because etcd commits it up to 100 ms later.
-import { DatabaseReader, MessageType, partsOf, requestHeader, text } from '@corral/etcd3';
+import {
+  DatabaseReader,
+  MessageType,
+  readDelimitedFields,
+  requestHeader,
+  text,
+} from '@corral/etcd3';
 import type { DatabaseReaderOptions } from '@corral/etcd3';
 import type { Clock } from '@corral/kit';
-import { asked, commandType } from '../api/v3/machine/commands.js';
+import { wrapWithSender, commandType } from '../api/v3/machine/commands.js';
 import { V3Machine } from '../api/v3/machine/v3-machine.js';
 import { encodeRequest } from '../disk/request-codec.js';
 import type { V3Command } from '../disk/request-codec.js';
@@ -77,7 +83,7 @@ export function readV3Data(
           'SIGTERM',
       );
     }
-    const encoded = encodeRequest(anonymousRequestId, { kind: 'v3', ...logged.asked });
+    const encoded = encodeRequest(anonymousRequestId, { kind: 'v3', ...logged.command });
     const entry = { kind: 'command', index, term, data: encoded, change: undefined } as const;
     const result = machine.apply(entry);
     if (result instanceof LongCommand) result.finish();
@@ -90,26 +96,29 @@ function* readKeyVersions(database: DatabaseReader) {
 }
 
 type LoggedCommand = {
-  readonly asked: V3Command;
+  readonly command: V3Command;
   /** The user whose password this command sets, if the command lacks the password hash. */
   readonly user?: string;
 };
 
 /** Returns undefined if the entry does not affect any imported data. */
 function decodeLoggedCommand(data: Buffer): LoggedCommand | undefined {
-  const fields = partsOf(data);
+  const fields = readDelimitedFields(data);
   if (fields.has(v2Field)) return undefined;
   for (const [field, bytes] of fields) {
     const type = commandTypesByField.get(field);
     if (type !== undefined) {
       // Replay compactions without a user, because etcd has already authorized them by its own rules.
-      if (type === commandType.compact) return { asked: { type, bytes } };
+      if (type === commandType.compact) return { command: { type, bytes } };
       const header = requestHeader.decode(fields.get(headerField) ?? Buffer.alloc(0));
       const caller = { name: header.username, revision: header.authRevision };
       const { name, password } = credentials.decode(
         passwordCommands.includes(type) ? bytes : emptyBuffer,
       );
-      return { asked: asked(caller, { type, bytes }), ...(password === '' ? {} : { user: name }) };
+      return {
+        command: wrapWithSender(caller, { type, bytes }),
+        ...(password === '' ? {} : { user: name }),
+      };
     }
   }
   return undefined;

@@ -6,7 +6,7 @@ import { recordType } from './log-reader.js';
 type Field = number | bigint | string | Buffer | undefined;
 
 /** Encodes a protobuf message from values keyed by field number. Undefined values are omitted. */
-export function message(fields: Readonly<Record<number, Field>>): Buffer {
+export function encodeMessage(fields: Readonly<Record<number, Field>>): Buffer {
   const parts = Object.entries(fields).flatMap(([field, value]) => {
     if (value === undefined) return [];
     const key = Number(field) * 8;
@@ -26,7 +26,7 @@ function encodeVarint(value: number | bigint): Buffer {
 }
 
 /** Prefixes a record with its length. Since etcd 3, records are padded to a multiple of 8 bytes. */
-export function frame(record: Buffer, isPadded = true): Buffer {
+export function frameRecord(record: Buffer, isPadded = true): Buffer {
   const padding = isPadded ? (8 - (record.length % 8)) % 8 : 0;
   const length = Buffer.alloc(8);
   length.writeUInt32LE(record.length);
@@ -37,11 +37,11 @@ export function frame(record: Buffer, isPadded = true): Buffer {
 export type LogRecord = { readonly type: number; readonly data: Buffer };
 
 /** Encodes the first file of a WAL. */
-export function logOf(records: readonly LogRecord[]): Buffer {
+export function encodeWalFile(records: readonly LogRecord[]): Buffer {
   let crc = 0;
   const frames = records.map(({ type, data }) => {
     crc = extendCrc32c(crc, data);
-    return frame(message({ 1: type, 2: crc, 3: data }));
+    return frameRecord(encodeMessage({ 1: type, 2: crc, 3: data }));
   });
-  return Buffer.concat([frame(message({ 1: recordType.crc, 2: 0 })), ...frames]);
+  return Buffer.concat([frameRecord(encodeMessage({ 1: recordType.crc, 2: 0 })), ...frames]);
 }

@@ -3,20 +3,20 @@
 // membership, and the v3 database.
 import { mkdir, open, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { memberText } from '@corral/etcd3';
+import { formatMemberJson } from '@corral/etcd3';
 import type { StoredMember } from '@corral/etcd3';
 import { extendCrc32c } from '@corral/kit';
 import type { Clock } from '@corral/kit';
-import { databaseOf } from '../api/v3/machine/snapshot-file.js';
+import { buildDatabaseFile } from '../api/v3/machine/snapshot-file.js';
 import { V3Machine } from '../api/v3/machine/v3-machine.js';
 import { segmentName } from '../disk/segment.js';
 import { snapshotName } from '../disk/snapshots.js';
 import { clusterId, memberId } from '../member/ids.js';
 import { firstTerm } from '../member/members.js';
 import { recordType } from './log-reader.js';
-import { logOf, message } from './write-log.js';
+import { encodeWalFile, encodeMessage } from './write-log.js';
 
-export type NewEtcd = {
+export type NewEtcdMember = {
   /** The name of the member that this directory is for. */
   readonly own: string;
   readonly members: readonly Omit<StoredMember, 'id'>[];
@@ -27,7 +27,7 @@ export type NewEtcd = {
 const memberChangeEntry = 1;
 
 /** Used when the source has only v2 data. */
-export function emptyV3(clock: Clock): V3Machine {
+export function createEmptyV3Machine(clock: Clock): V3Machine {
   return new V3Machine({ clock, defer: (run) => run() });
 }
 
@@ -35,7 +35,7 @@ export function emptyV3(clock: Clock): V3Machine {
 export async function writeEtcdMember(
   dataDir: string,
   v3: V3Machine,
-  { own: localName, members: memberSpecs, token }: NewEtcd,
+  { own: localName, members: memberSpecs, token }: NewEtcdMember,
 ): Promise<void> {
   const members = memberSpecs.map((member) => {
     const id = BigInt(`0x${memberId(member.peerUrls, token)}`);
@@ -56,7 +56,7 @@ export async function writeEtcdMember(
   await writeFile(join(snap, snapshotName(position)), encodeSnapshot(members, position), { mode });
   const progress = { appliedIndex: position.index, appliedTerm: position.term };
   const noPause = (): Promise<void> => Promise.resolve();
-  const database = await databaseOf(v3, progress, noPause, members);
+  const database = await buildDatabaseFile(v3, progress, noPause, members);
   const file = await open(join(snap, 'db'), 'wx', mode);
   try {
     let remainingBytes = database.databaseBytes;
@@ -76,23 +76,23 @@ type Members = readonly StoredMember[];
 function encodeInitialLog(members: Members, { node, cluster }: Ids): Buffer {
   const commit = members.length;
   const entries = members.map((member, i) => {
-    const change = message({ 1: 0, 2: 0, 3: member.id, 4: memberText(member) });
+    const change = encodeMessage({ 1: 0, 2: 0, 3: member.id, 4: formatMemberJson(member) });
     const entry = { 1: memberChangeEntry, 2: firstTerm, 3: i + 1, 4: change };
-    return { type: recordType.entry, data: message(entry) };
+    return { type: recordType.entry, data: encodeMessage(entry) };
   });
   const voters = encodeConfState(members);
-  return logOf([
-    { type: recordType.metadata, data: message({ 1: node, 2: cluster }) },
-    { type: recordType.snapshot, data: message({ 1: 0, 2: 0 }) },
+  return encodeWalFile([
+    { type: recordType.metadata, data: encodeMessage({ 1: node, 2: cluster }) },
+    { type: recordType.snapshot, data: encodeMessage({ 1: 0, 2: 0 }) },
     ...entries,
-    { type: recordType.state, data: message({ 1: firstTerm, 2: members[0]?.id, 3: commit }) },
-    { type: recordType.snapshot, data: message({ 1: commit, 2: firstTerm, 3: voters }) },
+    { type: recordType.state, data: encodeMessage({ 1: firstTerm, 2: members[0]?.id, 3: commit }) },
+    { type: recordType.snapshot, data: encodeMessage({ 1: commit, 2: firstTerm, 3: voters }) },
   ]);
 }
 
 function encodeConfState(members: Members): Buffer {
-  const ids = members.map(({ id }) => message({ 1: id }));
-  return Buffer.concat([...ids, message({ 5: 0 })]);
+  const ids = members.map(({ id }) => encodeMessage({ 1: id }));
+  return Buffer.concat([...ids, encodeMessage({ 5: 0 })]);
 }
 
 type LogPosition = { readonly index: number; readonly term: number };
@@ -113,9 +113,9 @@ function encodeSnapshot(members: Members, { index, term }: LogPosition): Buffer 
   });
   const Root = dirNode('/', { 0: clusterDir, 1: dirNode('/1', {}) });
   const store = JSON.stringify({ Root, CurrentIndex: members.length, CurrentVersion: 2 });
-  const metadata = message({ 1: encodeConfState(members), 2: index, 3: term });
-  const data = message({ 1: store, 2: metadata });
-  return message({ 1: extendCrc32c(0, data), 2: data });
+  const metadata = encodeMessage({ 1: encodeConfState(members), 2: index, 3: term });
+  const data = encodeMessage({ 1: store, 2: metadata });
+  return encodeMessage({ 1: extendCrc32c(0, data), 2: data });
 }
 
 function storeNode(path: string, content: object): object {

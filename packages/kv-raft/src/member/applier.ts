@@ -7,10 +7,10 @@ import type { AuthState } from '../auth/auth-state.js';
 import { LongCommand } from './machine.js';
 import type { Machine } from './machine.js';
 import type { Members } from './members.js';
-import { isOfV3, isRequest, readRequestId } from '../disk/request-codec.js';
+import { isV3Command, isValidRequest, readRequestId } from '../disk/request-codec.js';
 import type { RequestId } from '../disk/request-codec.js';
 import { Sessions } from './sessions.js';
-import { SnapshotContentError, StateReader, beginStateSnapshot } from '../disk/state-snapshot.js';
+import { SnapshotContentError, StateReader, startStateSnapshot } from '../disk/state-snapshot.js';
 import { V2Machine } from './v2-machine.js';
 import type { V2MachineOptions } from './v2-machine.js';
 
@@ -82,10 +82,10 @@ export class Applier {
 
   /** Whether `data` is a command that every member can apply. */
   accepts(data: Uint8Array): boolean {
-    const machine = isOfV3(data) ? this.#v3 : this.#v2;
+    const machine = isV3Command(data) ? this.#v3 : this.#v2;
     // Without a v3 state machine, accept the command here so that the feature gate rejects it with
     // a message for the client.
-    return machine?.accepts(data) ?? isRequest(data);
+    return machine?.accepts(data) ?? isValidRequest(data);
   }
 
   /** Whether a `LongCommand` is running. Call `continue` until it finishes before applying another entry. */
@@ -133,7 +133,7 @@ export class Applier {
     const source = this.#hasV3 ? this.#v3?.beginSnapshot() : undefined;
     const extraSections = source === undefined ? [] : [{ tag: 'v3' as const, source }];
     const state = { index: this.#appliedIndex, sessions: this.#sessions.toData() };
-    return beginStateSnapshot(state, v2, extraSections);
+    return startStateSnapshot(state, v2, extraSections);
   }
 
   /** Replaces the entire state with the snapshot that `meta` describes. */
@@ -150,14 +150,14 @@ export class Applier {
     this.#runningCommand?.command.parts.return(undefined);
     this.#runningCommand = undefined;
     const reader = new StateReader(chunks);
-    const { index, sessions } = reader.head;
+    const { index, sessions } = reader.header;
     if (index !== meta.index) {
       throw new SnapshotContentError(
         'E_SNAPSHOT_CONTENT',
         `the snapshot of index ${meta.index} contains the state of index ${index}`,
       );
     }
-    const replaceV2 = yield* this.#v2.beginRestore(reader.first());
+    const replaceV2 = yield* this.#v2.beginRestore(reader.firstSection());
     yield* this.#restoreV3(reader);
     replaceV2();
     this.#sessions.restore(sessions);
@@ -172,7 +172,7 @@ export class Applier {
 
   *#restoreV3(reader: StateReader): Generator<undefined, void> {
     let hasV3Section = false;
-    for (const { tag, chunks } of reader.rest()) {
+    for (const { tag, chunks } of reader.remainingSections()) {
       if (tag !== this.#v3?.tag) throw unsupportedDataError(`the snapshot contains ${tag} data`);
       if (this.#v3.restoreInParts === undefined) this.#v3.restore(chunks);
       else yield* this.#v3.restoreInParts(chunks);
@@ -194,7 +194,7 @@ export class Applier {
       this.#markApplied(entry);
       return;
     }
-    const machine = isOfV3(entry.data) ? this.#v3 : this.#v2;
+    const machine = isV3Command(entry.data) ? this.#v3 : this.#v2;
     if (machine === undefined) throw unsupportedDataError(`entry ${entry.index} contains v3 data`);
     this.#hasV3 ||= machine !== this.#v2;
     const result = machine.apply(entry);

@@ -55,7 +55,7 @@ export type ProposalOutcome =
 export type WriteOutcome = CommandResult | { readonly ok: false; readonly failure: RequestFailure };
 
 /** Why a membership change was rejected. */
-export type MemberRefusal =
+export type MemberRejection =
   | { readonly kind: 'id-exists' }
   | { readonly kind: 'peer-url-exists' }
   | { readonly kind: 'not-found' }
@@ -82,7 +82,7 @@ export type LearnerProblem =
 
 export type MemberOutcome =
   | { readonly ok: true; readonly member: Member }
-  | { readonly ok: false; readonly refusal: MemberRefusal };
+  | { readonly ok: false; readonly refusal: MemberRejection };
 
 export type RaftView = {
   readonly term: number;

@@ -2,21 +2,21 @@
 // connections. The leader then checks it against the applied membership and the learner's progress.
 // The rules and messages follow etcd 3.6 (server.go, cluster.go).
 import type { NodeId, Status } from '@corral/raft';
-import type { LearnerProblem, Member, MemberRefusal } from './backend.js';
+import type { LearnerProblem, Member, MemberRejection } from './backend.js';
 import type { Members } from './members.js';
 
 /** The kinds of change that a client can request. */
 export const changeKinds = ['add', 'addLearner', 'promote', 'remove', 'update'] as const;
 export type ChangeKind = (typeof changeKinds)[number];
 
-export type WantedChange = {
+export type RequestedChange = {
   readonly kind: ChangeKind;
   readonly id: NodeId;
   readonly peerUrls: readonly string[];
 };
 
 /** The subset of `Members` that validation needs. */
-export type KnownMembers = Pick<Members, 'get' | 'list' | 'removed'>;
+export type MembersView = Pick<Members, 'get' | 'list' | 'removed'>;
 
 /** Provides the last log index and each peer's replication progress. */
 export type LogProgress = { status(): Pick<Status, 'progress' | 'lastIndex'> };
@@ -29,11 +29,11 @@ const learnerReadyRatio = 0.9;
 const healthIntervalMs = 5_000;
 
 /** Returns a rejection if the change conflicts with the current membership. */
-export function whyNot(
-  { id, kind, peerUrls }: WantedChange,
-  members: KnownMembers,
+export function validateChange(
+  { id, kind, peerUrls }: RequestedChange,
+  members: MembersView,
   learnersMax = defaultLearnersMax,
-): MemberRefusal | undefined {
+): MemberRejection | undefined {
   if (members.removed.has(id)) return { kind: 'removed' };
   const existing = members.get(id);
   const isAddition = kind === 'add' || kind === 'addLearner';
@@ -53,11 +53,11 @@ export function whyNot(
 }
 
 /** Rejects the promotion of a learner that has not started or not caught up. */
-export function whyNotReady(
-  { id, kind }: WantedChange,
-  members: KnownMembers,
+export function checkLearnerReady(
+  { id, kind }: RequestedChange,
+  members: MembersView,
   core: LogProgress,
-): MemberRefusal | undefined {
+): MemberRejection | undefined {
   if (kind !== 'promote') return undefined;
   const { progress, lastIndex } = core.status();
   const match = progress.get(id)?.match ?? 0;
@@ -66,10 +66,10 @@ export function whyNotReady(
 }
 
 /** etcd's --strict-reconfig-check: enough started members must remain for a quorum. */
-export function whyUnsafe(
-  { id, kind }: WantedChange,
-  members: KnownMembers,
-): MemberRefusal | undefined {
+export function checkStartedQuorum(
+  { id, kind }: RequestedChange,
+  members: MembersView,
+): MemberRejection | undefined {
   const voters = members.list().filter((member) => !isLearner(member));
   const started = voters.filter((member) => member.name !== '');
   if (kind === 'add') {
@@ -98,12 +98,12 @@ export function whyUnsafe(
  * form a quorum. `uptimeMs` returns how long a peer has been connected, or undefined if it is
  * disconnected.
  */
-export function whyUnhealthy(
-  { id, kind }: WantedChange,
-  members: KnownMembers,
+export function checkConnectedQuorum(
+  { id, kind }: RequestedChange,
+  members: MembersView,
   self: NodeId,
   uptimeMs: (id: NodeId) => number | undefined,
-): MemberRefusal | undefined {
+): MemberRejection | undefined {
   const voters = members.list().filter((member) => !isLearner(member));
   const isHealthy = (memberId: NodeId): boolean =>
     memberId === self || (uptimeMs(memberId) ?? 0) > healthIntervalMs;
@@ -131,15 +131,15 @@ function isLearner(member: Member): boolean {
   return member.isLearner === true;
 }
 
-function learnerRejection(problem: LearnerProblem): MemberRefusal {
+function learnerRejection(problem: LearnerProblem): MemberRejection {
   return { kind: 'learner', problem };
 }
 
-function unhealthyRejection(detail: string): MemberRefusal {
+function unhealthyRejection(detail: string): MemberRejection {
   return { kind: 'unhealthy', reason: `unhealthy cluster: ${detail}` };
 }
 
-function unsafeRejection(detail: string): MemberRefusal {
+function unsafeRejection(detail: string): MemberRejection {
   const reason = `re-configuration failed due to not enough started members: ${detail}`;
   return { kind: 'unsafe', reason };
 }

@@ -5,7 +5,7 @@
 import type { Clock } from '@corral/kit';
 import type { RequestFailure } from './backend.js';
 import type { MemberMetrics } from './member-metrics.js';
-import type { ReadOutcome, Reads } from './read-barrier.js';
+import type { ReadOutcome, ReadQueue } from './read-barrier.js';
 
 type Resolve = (outcome: ReadOutcome) => void;
 type ReadIndexRequest = {
@@ -16,9 +16,9 @@ type ReadIndexRequest = {
    * request for the first one only, and the others wait for the next request. Here they share one
    * request, which is cheaper.
    */
-  readonly fails: number;
+  readonly failCount: number;
   readonly startedAt: number;
-  askedAt: number;
+  sentAt: number;
   /** The read index from the response. This member must apply up to it before it serves the reads. */
   index: number | undefined;
 };
@@ -29,7 +29,7 @@ export type EtcdReadsOptions = {
   readonly timeoutMs: number;
   /** See `ReadBarrierOptions.nextRound`. */
   readonly nextRound: () => number;
-  readonly ask: (round: number) => boolean;
+  readonly requestReadIndex: (round: number) => boolean;
   readonly appliedIndex: () => number;
   readonly metrics?: Pick<MemberMetrics, 'readsFailed' | 'readsSlow'> | undefined;
 };
@@ -37,7 +37,7 @@ export type EtcdReadsOptions = {
 /** The interval between retries of a ReadIndex request. */
 const retryMs = 500;
 
-export class EtcdReads implements Reads {
+export class EtcdReads implements ReadQueue {
   readonly #options: EtcdReadsOptions;
   #waiting: Resolve[] = [];
   #request: ReadIndexRequest | undefined;
@@ -61,20 +61,13 @@ export class EtcdReads implements Reads {
   /** Starts a ReadIndex request for the waiting reads, even if there is no leader. */
   #startRequest(failCount: number): void {
     if (this.#waiting.length === 0 || this.#request !== undefined) return;
-    const { clock, nextRound, ask } = this.#options;
+    const { clock, nextRound, requestReadIndex } = this.#options;
     const round = nextRound();
     const now = clock.now();
     const reads = this.#waiting;
-    this.#request = {
-      round,
-      reads,
-      fails: failCount,
-      startedAt: now,
-      askedAt: now,
-      index: undefined,
-    };
+    this.#request = { round, reads, failCount, startedAt: now, sentAt: now, index: undefined };
     this.#waiting = [];
-    ask(round);
+    requestReadIndex(round);
   }
 
   confirm(round: number, index: number): void {
@@ -82,7 +75,7 @@ export class EtcdReads implements Reads {
     if (this.#lastRound === round) this.#options.metrics?.readsSlow.add();
     if (this.#request?.round !== round) return;
     this.#request.index ??= index;
-    this.applied();
+    this.onApplied();
   }
 
   fail(): void {
@@ -90,14 +83,14 @@ export class EtcdReads implements Reads {
   }
 
   /** Called when there is a new leader, or the same leader in a later term. */
-  leaderChanged(): void {
+  onLeaderChanged(): void {
     const request = this.#request;
     if (request === undefined || request.index !== undefined) return;
     this.#options.metrics?.readsFailed.add();
     this.#fail(request, 'E_RAFT_LEADER_CHANGED');
   }
 
-  applied(): void {
+  onApplied(): void {
     const { index = Infinity, reads = [] } = this.#request ?? {};
     if (index <= this.#options.appliedIndex()) this.#finishRequest(reads, { ok: true });
   }
@@ -105,14 +98,14 @@ export class EtcdReads implements Reads {
   expire(): void {
     const request = this.#request;
     if (request === undefined || request.index !== undefined) return;
-    const { clock, timeoutMs, ask } = this.#options;
+    const { clock, timeoutMs, requestReadIndex } = this.#options;
     const now = clock.now();
     if (now - request.startedAt >= timeoutMs) {
       this.#options.metrics?.readsSlow.add();
       this.#fail(request, 'E_RAFT_TIMEOUT');
-    } else if (now - request.askedAt >= retryMs) {
-      request.askedAt = now;
-      ask(request.round);
+    } else if (now - request.sentAt >= retryMs) {
+      request.sentAt = now;
+      requestReadIndex(request.round);
     }
   }
 
@@ -123,7 +116,7 @@ export class EtcdReads implements Reads {
     for (const resolve of reads) resolve({ ok: false, failure });
   }
 
-  #fail({ reads, fails: failCount }: ReadIndexRequest, failure: RequestFailure): void {
+  #fail({ reads, failCount }: ReadIndexRequest, failure: RequestFailure): void {
     this.#waiting = [...reads.slice(failCount), ...this.#waiting];
     this.#finishRequest(reads.slice(0, failCount), { ok: false, failure });
   }

@@ -3,39 +3,39 @@
 // member-backend.ts.
 import { RaftNode } from '@corral/raft';
 import type { Entry, MembershipChange, Message, NodeId, SoftState } from '@corral/raft';
-import { bootstrappedBefore } from './ids.js';
+import { alreadyBootstrappedError } from './ids.js';
 import { Applier } from './applier.js';
 import type { ApplyListener } from './applier.js';
 import type { Backend } from './backend.js';
 import { EtcdReads } from './etcd-reads.js';
-import { EtcdFailover, QuickFailover, pacesOf, silenceMsOf } from './failover.js';
-import type { FailoverRules } from './failover.js';
+import { EtcdFailover, QuickFailover, failoverTiming, peerSilenceTimeoutMs } from './failover.js';
+import type { FailoverPolicy } from './failover.js';
 import { ForwardedChanges } from './forwarded-changes.js';
 import { FullDisk } from './full-disk.js';
 import { MemberBackend } from './member-backend.js';
 import { MemberChanges } from './member-changes.js';
-import { handOver } from './hand-over.js';
-import { HeldConnections } from './held-connections.js';
+import { transferLeadership } from './hand-over.js';
+import { ConnectionUptime } from './held-connections.js';
 import { Housekeeping } from './housekeeping.js';
 import { LeaderReads } from './leader-reads.js';
 import { KnownPeers } from './known-peers.js';
-import { Leadership, goesFirst } from './leadership.js';
+import { Leadership, shouldCampaignFirst } from './leadership.js';
 import { firstTerm } from './members.js';
-import { pendingBytesMax, requestMsMax } from './limits.js';
+import { pendingBytesMax, requestTimeoutMs } from './limits.js';
 import { Proposals } from './proposals.js';
 import { Proposer } from './proposer.js';
 import { RaftHost } from './raft-host.js';
 import type { HostListener } from './raft-host.js';
 import { RaftStats } from './raft-stats.js';
 import { ReadBarrier } from './read-barrier.js';
-import type { Reads } from './read-barrier.js';
+import type { ReadQueue } from './read-barrier.js';
 import type { RequestId } from '../disk/request-codec.js';
 import { Snapshotter } from './snapshotter.js';
 import type { EtcdServerOptions } from './etcd-server-options.js';
 import { FeatureGate } from './feature-gate.js';
-import { levelWith } from '../disk/entry-level.js';
+import { supportedLevel } from '../disk/entry-level.js';
 import type { HostMessage, PeerDownReason, Transport, TransportEvents } from '../peer/transport.js';
-import { keptEntries } from '../disk/storage.js';
+import { catchUpEntries } from '../disk/storage.js';
 import type { RecoveredState } from '../disk/storage.js';
 
 export class EtcdServer implements HostListener, TransportEvents, ApplyListener {
@@ -53,8 +53,8 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
   readonly #proposals: Proposals;
   readonly #proposer: Proposer;
   /** The read queues of both APIs. v3 has a separate queue only in the `etcd` failover mode. */
-  readonly #allReads: ReadonlySet<Reads>;
-  readonly #failover: FailoverRules;
+  readonly #allReads: ReadonlySet<ReadQueue>;
+  readonly #failover: FailoverPolicy;
   readonly #changes: MemberChanges;
   readonly #forwardedChanges: ForwardedChanges;
   readonly #leaderReads: LeaderReads;
@@ -65,7 +65,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
   readonly #knownPeers: KnownPeers;
   /** The time at which each connected peer connected. */
   readonly #upSince = new Map<NodeId, number>();
-  readonly #connectionUptime: HeldConnections;
+  readonly #connectionUptime: ConnectionUptime;
   /** Peers whose process has exited. */
   readonly #exitedPeers = new Set<NodeId>();
   #isStarted = false;
@@ -81,16 +81,16 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     const { snapshot, hardState, entries } = recovered;
     const self = recovered.identity.memberId;
     const electionTimeoutMs = options.raft.electionTicks * options.tickMs;
-    const timeoutMs = requestMsMax(electionTimeoutMs);
-    const timing = pacesOf(options.failover, electionTimeoutMs);
+    const timeoutMs = requestTimeoutMs(electionTimeoutMs);
+    const timing = failoverTiming(options.failover, electionTimeoutMs);
     const schedule = this.#schedule;
     this.#options = { ...options, recovered: withoutContent(recovered) };
     this.clusterId = recovered.identity.clusterId;
     this.memberId = self;
     this.stats = new RaftStats(clock, { heartbeatMs: options.tickMs, metrics });
-    this.#connectionUptime = new HeldConnections(
+    this.#connectionUptime = new ConnectionUptime(
       clock,
-      silenceMsOf(options.failover, electionTimeoutMs),
+      peerSilenceTimeoutMs(options.failover, electionTimeoutMs),
     );
 
     // The state restored from the snapshot, and the membership.
@@ -102,12 +102,12 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
       seeds: options.seedPeers,
       clock,
       lingerMs: electionTimeoutMs,
-      onGone: () => this.onClusterData(),
+      onLingerExpired: () => this.onClusterData(),
     });
-    this.#knownPeers.look(entries);
+    this.#knownPeers.scanEntries(entries);
     const gate = new FeatureGate({
       self,
-      level: levelWith(options.v3),
+      level: supportedLevel(options.v3),
       applier,
       term: () => this.#core.term,
       logger,
@@ -125,11 +125,11 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     this.#leadership = leadership;
     const transport = options.makeTransport(this);
     this.transport = transport;
-    gate.look(entries);
+    gate.scanEntries(entries);
 
     // The components that serve clients: writes, reads and membership changes.
     const emulatesEtcd = options.failover === 'etcd';
-    const limits = { timeoutMs, resendMs: timing.resendMs, asEtcd: emulatesEtcd, pendingBytesMax };
+    const limits = { timeoutMs, resendMs: timing.resendMs, emulatesEtcd, pendingBytesMax };
     const proposals = new Proposals({ session, clock, limits, metrics });
     this.#proposals = proposals;
     let round = session;
@@ -137,7 +137,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
       clock,
       timeoutMs,
       nextRound: () => (round += 1),
-      ask: (readRound: number) => this.#leaderReads.ask(readRound),
+      requestReadIndex: (readRound: number) => this.#leaderReads.requestReadIndex(readRound),
       appliedIndex: () => applier.appliedIndex,
       metrics,
     };
@@ -162,7 +162,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
       schedule,
       sendToLeader: (leader, request) => this.#forwardedChanges.send(leader, request),
       connected: (id) => transport.connected(id),
-      heldMs: (id) => this.#connectionUptime.heldMs(id),
+      uptimeMs: (id) => this.#connectionUptime.uptimeMs(id),
     });
     this.#changes = changes;
 
@@ -187,10 +187,10 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
       proposals,
       gate,
       transport,
-      handsOn: emulatesEtcd,
+      relaysProposals: emulatesEtcd,
       accepts: (data) => applier.accepts(data),
       isSaving: () => this.#host.isSaving,
-      asksAgain: (sequence, isLocal) => this.#failover.asksAgain(sequence, isLocal),
+      retryProposal: (sequence, isLocal) => this.#failover.retryProposal(sequence, isLocal),
     });
     this.#forwardedChanges = new ForwardedChanges({ transport, changes });
 
@@ -203,7 +203,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     });
     this.#snapshotter = new Snapshotter(
       {
-        keptEntries,
+        keptEntries: catchUpEntries,
         ...this.#options,
         applier,
         core,
@@ -225,7 +225,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
       storage,
       logger,
       host: this.#host,
-      leadElsewhere: () => this.#transferLeadership(electionTimeoutMs),
+      transferLeadership: () => this.#transferLeadership(electionTimeoutMs),
     });
 
     this.backend = new MemberBackend({
@@ -243,7 +243,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
         return transport.isSilent?.(id) === true ? 'silent' : (upSince.get(id) ?? 'silent');
       },
       isPublished: () => this.#housekeeping.isPublished,
-      diskFull: () => this.#fullDisk.isFull,
+      isDiskFull: () => this.#fullDisk.isFull,
       isRestoring: () => this.#host.isRestoring,
       schedule,
     });
@@ -287,7 +287,8 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     // etcd picks the longest-connected peer, polls once per tick, and keeps serving clients in the
     // meantime.
     const { failover, tickMs } = this.#options;
-    const transferOptions = failover === 'etcd' ? { upSince: this.#upSince, lookMs: tickMs } : {};
+    const transferOptions =
+      failover === 'etcd' ? { upSince: this.#upSince, pollIntervalMs: tickMs } : {};
     await this.#transferLeadership(timeoutMs, transferOptions);
   }
 
@@ -304,10 +305,10 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
   // HostListener
 
   onTick(): void {
-    this.#proposer.goOn();
-    this.#proposals.expire((proposal) => this.#failover.causeOf(proposal));
+    this.#proposer.resume();
+    this.#proposals.expire((proposal) => this.#failover.classifyProposalTimeout(proposal));
     for (const reads of this.#allReads) {
-      reads.expire((startedAt) => this.#failover.causeOfRead(startedAt));
+      reads.expire((startedAt) => this.#failover.classifyReadTimeout(startedAt));
     }
     this.#changes.expire();
     this.#housekeeping.tick(this.#core);
@@ -317,7 +318,8 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
 
   /** Called before each iteration of the host loop. */
   beforeTurn(): void {
-    const hasNewLeader = this.#core.leader !== undefined && !this.#leadership.isNoted(this.#core);
+    const hasNewLeader =
+      this.#core.leader !== undefined && !this.#leadership.isRecorded(this.#core);
     // In `quick` mode, all pending requests are resent once the new leader is recorded. Anything
     // sent now would be sent twice.
     if (hasNewLeader && this.#options.failover === 'quick') return;
@@ -325,22 +327,22 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     for (const reads of this.#allReads) reads.flush();
     // With a stale membership, a leader would validate changes against it and make a removed member
     // a voter again.
-    if (!this.#host.hasOldMembers) this.#changes.flush();
+    if (!this.#host.hasStaleMembership) this.#changes.flush();
   }
 
   onNewEntries(entries: readonly Entry[]): void {
-    this.#gate.look(entries);
-    if (this.#knownPeers.look(entries)) this.onClusterData();
+    this.#gate.scanEntries(entries);
+    if (this.#knownPeers.scanEntries(entries)) this.onClusterData();
   }
 
   onSoftState(soft: SoftState): void {
-    const change = this.#leadership.note(soft);
+    const change = this.#leadership.record(soft);
     if (change === undefined) return;
-    if (change.lost) this.#failover.leaderLost();
-    if (!change.found) return;
-    this.#proposer.goOn();
+    if (change.lost) this.#failover.onLeaderLost();
+    if (!change.elected) return;
+    this.#proposer.resume();
     this.#housekeeping.announce(soft.leader);
-    this.#failover.leaderFound();
+    this.#failover.onLeaderElected();
     if (soft.leader === this.memberId) {
       this.stats.reset();
       this.#housekeeping.startLeading();
@@ -349,23 +351,23 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
   }
 
   onRead(id: number, index: number): void {
-    this.#leaderReads.answered(id, index);
+    this.#leaderReads.onCoreResult(id, index);
   }
 
   onReadFailed(id: number): void {
-    this.#leaderReads.answered(id, undefined);
+    this.#leaderReads.onCoreResult(id, undefined);
   }
 
   onApplied(): void {
     // Clients wait until the member is ready, so do not delay publishing until the next tick.
     if (!this.#housekeeping.isPublished) this.#housekeeping.announce(this.#core.leader);
-    for (const reads of this.#allReads) reads.applied();
+    for (const reads of this.#allReads) reads.onApplied();
   }
 
   onRestored(): void {
-    this.#proposals.restored();
-    this.#changes.restored();
-    this.#gate.look([]);
+    this.#proposals.onRestored();
+    this.#changes.onRestored();
+    this.#gate.scanEntries([]);
   }
 
   onFatal(error: unknown): void {
@@ -379,17 +381,18 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
   // ApplyListener
 
   onRequest(id: RequestId, result: unknown): void {
-    if (this.#proposals.owns(id.session)) this.#proposals.settle(id.sequence, result);
+    if (this.#proposals.ownsSession(id.session)) this.#proposals.settle(id.sequence, result);
   }
 
   onMembership(change: MembershipChange): void {
     this.#options.logger.info('membership changed', { change: change.kind, member: change.node });
     const removed = change.kind === 'remove' ? change.node : undefined;
-    if (removed !== undefined && removed !== this.memberId) this.#knownPeers.removed(removed);
+    if (removed !== undefined && removed !== this.memberId)
+      this.#knownPeers.onMemberRemoved(removed);
     this.onClusterData();
-    this.#changes.applied(change);
+    this.#changes.onApplied(change);
     if (removed !== this.memberId) return;
-    this.#proposals.removed();
+    this.#proposals.onRemoved();
     this.onRemoved();
   }
 
@@ -416,22 +419,22 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     switch (message.kind) {
       case 'propose':
       case 'handOn':
-        this.#proposer.take(from, message.commands, message.kind === 'handOn');
+        this.#proposer.receive(from, message.commands, message.kind === 'handOn');
         break;
       case 'proposalRefused':
-        this.#proposer.refused(message.requestIds, message.reason);
+        this.#proposer.onRejected(message.requestIds, message.reason);
         break;
       case 'proposeChange':
-        this.#forwardedChanges.take(from, message);
+        this.#forwardedChanges.onRequest(from, message);
         break;
       case 'changeAnswer':
-        this.#forwardedChanges.answered(message);
+        this.#forwardedChanges.onResponse(message);
         break;
       case 'readIndex':
-        this.#leaderReads.askedBy(from, message.round);
+        this.#leaderReads.onPeerRequest(from, message.round);
         break;
       case 'readIndexAnswer':
-        this.#leaderReads.confirmed(message.round, message.index);
+        this.#leaderReads.onLeaderResponse(message.round, message.index);
         break;
       default:
         message satisfies never;
@@ -440,7 +443,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
   }
 
   onPart(from: NodeId): void {
-    this.#host.partCame(from);
+    this.#host.onChunkReceived(from);
   }
 
   onSnapshot(_from: NodeId, message: Message & { readonly kind: 'snapshot' }): void {
@@ -457,15 +460,15 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
    * voting alone raises the current term.
    */
   onStartedBefore(): void {
-    if (this.#core.lastTerm <= firstTerm) this.onFatal(bootstrappedBefore(this.memberId));
+    if (this.#core.lastTerm <= firstTerm) this.onFatal(alreadyBootstrappedError(this.memberId));
   }
 
   onPeerUp(node: NodeId, level?: number): void {
     this.#options.logger.info('peer is connected', { peer: node });
     this.#upSince.set(node, this.#options.clock.now());
-    this.#connectionUptime.up(node);
+    this.#connectionUptime.onPeerUp(node);
     this.#exitedPeers.delete(node);
-    if (level !== undefined) this.#gate.connected(node, level);
+    if (level !== undefined) this.#gate.onPeerUp(node, level);
     this.#core.reportReachable(node);
     this.#campaignEarly();
     this.#host.schedule();
@@ -474,11 +477,11 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
   onPeerDown(node: NodeId, reason: PeerDownReason): void {
     this.#options.logger.info('peer is gone', { peer: node, reason });
     this.#upSince.delete(node);
-    this.#connectionUptime.down(node, reason);
-    this.#gate.disconnected(node);
+    this.#connectionUptime.onPeerDown(node, reason);
+    this.#gate.onPeerDown(node);
     this.stats.onUnreachable(node);
     this.#core.reportUnreachable(node);
-    if (node === this.#core.leader) this.#failover.leaderUnreachable();
+    if (node === this.#core.leader) this.#failover.onLeaderUnreachable();
     // A refused connection means that the peer's process has exited, so it cannot be leading
     // anymore. The core checks that the peer was the leader and whether an early election is
     // allowed. The rules for logs, terms and votes are unaffected.
@@ -510,29 +513,32 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
 
   #transferLeadership(
     timeoutMs: number,
-    transferOptions: Pick<Parameters<typeof handOver>[0], 'upSince' | 'lookMs'> = {},
+    transferOptions: Pick<
+      Parameters<typeof transferLeadership>[0],
+      'upSince' | 'pollIntervalMs'
+    > = {},
   ): Promise<void> {
     const { clock } = this.#options;
     const schedule = (): void => this.#host.schedule();
     // Flush now, because nothing can be appended once the transfer has started.
     this.#proposer.flush(false);
     const { transport } = this;
-    return handOver({
+    return transferLeadership({
       core: this.#core,
       transport,
       clock,
       schedule,
-      withinMs: timeoutMs,
+      timeoutMs,
       ...transferOptions,
     });
   }
 
   #campaignEarly(): void {
     const { leader, role } = this.#core;
-    const hasSeenLeader = this.#leadership.seen || leader !== undefined;
+    const hasSeenLeader = this.#leadership.hasSeenLeader || leader !== undefined;
     if (hasSeenLeader || this.#stopping || role !== 'follower') return;
     const connected = (id: NodeId): boolean => this.transport.connected(id);
-    if (!goesFirst(this.memberId, this.#core.voters, connected)) return;
+    if (!shouldCampaignFirst(this.memberId, this.#core.voters, connected)) return;
     this.#core.campaign();
   }
 }

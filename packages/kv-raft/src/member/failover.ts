@@ -7,34 +7,34 @@ import type { EtcdReads } from './etcd-reads.js';
 import { silenceMsMax } from './held-connections.js';
 import type { Leadership } from './leadership.js';
 import type { MemberChanges } from './member-changes.js';
-import type { Proposals, Unanswered } from './proposals.js';
+import type { Proposals, PendingProposal } from './proposals.js';
 import type { ReadBarrier } from './read-barrier.js';
 import type { Failover } from '../config/failover.js';
-import { isOfV3 } from '../disk/request-codec.js';
+import { isV3Command } from '../disk/request-codec.js';
 
-export interface FailoverRules {
+export interface FailoverPolicy {
   /** The leader was lost. `onLeaderElected` may follow immediately. */
-  leaderLost(): void;
+  onLeaderLost(): void;
   /** There is a new leader, or the same leader in a later term. */
-  leaderFound(): void;
+  onLeaderElected(): void;
   /** The connection to the leader was closed. */
-  leaderUnreachable(): void;
+  onLeaderUnreachable(): void;
   /**
    * Handles a proposal that the leader did not append. `isLocal` is true if this member is that
    * leader. Returns true if the proposal will be sent to the current leader at the next tick.
    */
-  asksAgain(sequence: number, isLocal: boolean): boolean;
+  retryProposal(sequence: number, isLocal: boolean): boolean;
   /** Returns the failure to report for a proposal that timed out. */
-  causeOf(proposal: Unanswered): RequestFailure;
+  classifyProposalTimeout(proposal: PendingProposal): RequestFailure;
   /** Returns the failure to report for a read that timed out. */
-  causeOfRead(startedAt: number): RequestFailure;
+  classifyReadTimeout(startedAt: number): RequestFailure;
 }
 
-export type FailoverParts = {
+export type FailoverDependencies = {
   readonly clock: Clock;
   readonly core: Pick<RaftNode, 'leader' | 'role' | 'voters'>;
   readonly electionTimeoutMs: number;
-  readonly leadership: Pick<Leadership, 'changes' | 'leaderSince' | 'leaderlessSince'>;
+  readonly leadership: Pick<Leadership, 'changeCount' | 'leaderSince' | 'leaderlessSince'>;
   /** The time at which each connected peer connected. */
   readonly upSince: ReadonlyMap<NodeId, number>;
   readonly proposals: Proposals;
@@ -50,7 +50,7 @@ export type FailoverTiming = {
   readonly readRetryMs: number | undefined;
 };
 
-export function pacesOf(failover: Failover, electionTimeoutMs: number): FailoverTiming {
+export function failoverTiming(failover: Failover, electionTimeoutMs: number): FailoverTiming {
   return failover === 'quick'
     ? { elections: {}, resendMs: 2 * electionTimeoutMs, readRetryMs: electionTimeoutMs }
     : { elections: { quickAttempts: 0 }, resendMs: Infinity, readRetryMs: undefined };
@@ -61,39 +61,39 @@ export function pacesOf(failover: Failover, electionTimeoutMs: number): Failover
  * until the operating system closes them, so messages to a paused or partitioned member arrive
  * eventually. (rafthttp's timeouts have had no effect since etcd 3.5.)
  */
-export function silenceMsOf(failover: Failover, electionTimeoutMs: number): number {
+export function peerSilenceTimeoutMs(failover: Failover, electionTimeoutMs: number): number {
   return failover === 'quick' ? electionTimeoutMs : silenceMsMax;
 }
 
 /** Retries every request that may have been lost, so clients notice only a delay. */
-export class QuickFailover implements FailoverRules {
-  readonly #dependencies: FailoverParts;
+export class QuickFailover implements FailoverPolicy {
+  readonly #dependencies: FailoverDependencies;
 
-  constructor(dependencies: FailoverParts) {
+  constructor(dependencies: FailoverDependencies) {
     this.#dependencies = dependencies;
   }
 
-  leaderLost(): void {
+  onLeaderLost(): void {
     this.#dependencies.reads.failAllRounds();
   }
 
-  leaderFound(): void {
-    this.leaderUnreachable();
+  onLeaderElected(): void {
+    this.onLeaderUnreachable();
   }
 
-  leaderUnreachable(): void {
+  onLeaderUnreachable(): void {
     const { proposals, changes, reads } = this.#dependencies;
     proposals.requeueAll();
     changes.resend();
     reads.failAllRounds();
   }
 
-  asksAgain(sequence: number): boolean {
+  retryProposal(sequence: number): boolean {
     this.#dependencies.proposals.requeue(sequence);
     return true;
   }
 
-  causeOf({ startedAt, sentAt }: Unanswered): RequestFailure {
+  classifyProposalTimeout({ startedAt, sentAt }: PendingProposal): RequestFailure {
     const { leaderlessSince, leaderSince } = this.#dependencies.leadership;
     if (leaderlessSince !== undefined) {
       return sentAt !== undefined ? 'E_RAFT_TIMEOUT_CONNECTION_LOST' : 'E_RAFT_NO_LEADER';
@@ -106,7 +106,7 @@ export class QuickFailover implements FailoverRules {
     return isDueToLeaderLoss ? 'E_RAFT_TIMEOUT_LEADER_FAILED' : 'E_RAFT_TIMEOUT';
   }
 
-  causeOfRead(): RequestFailure {
+  classifyReadTimeout(): RequestFailure {
     const { leaderlessSince } = this.#dependencies.leadership;
     return leaderlessSince === undefined ? 'E_RAFT_TIMEOUT' : 'E_RAFT_NO_LEADER';
   }
@@ -117,51 +117,52 @@ export class QuickFailover implements FailoverRules {
  * request times out, and the outcome is unknown, because a leader that comes back relays the
  * requests that it had received. (etcd 3.6, etcdserver/v3_server.go, rafthttp/peer.go)
  */
-export class EtcdFailover implements FailoverRules {
-  readonly #dependencies: FailoverParts;
+export class EtcdFailover implements FailoverPolicy {
+  readonly #dependencies: FailoverDependencies;
   readonly #etcdReads: EtcdReads;
   /** When this member last became leader. Only the new leader tells its clients that the previous leader failed. */
   #electedAt: number | undefined;
 
-  constructor(dependencies: FailoverParts, etcdReads: EtcdReads) {
+  constructor(dependencies: FailoverDependencies, etcdReads: EtcdReads) {
     this.#dependencies = dependencies;
     this.#etcdReads = etcdReads;
   }
 
-  leaderLost(): void {
+  onLeaderLost(): void {
     const { proposals, reads } = this.#dependencies;
-    proposals.loseQueued();
+    proposals.dropQueued();
     // Proposals that the lost leader received may still be applied much later.
-    proposals.beginSession();
-    reads.loseAll();
+    proposals.startSession();
+    reads.dropAll();
   }
 
-  leaderFound(): void {
+  onLeaderElected(): void {
     const { core, clock, leadership } = this.#dependencies;
     if (core.role === 'leader') this.#electedAt = clock.now();
     // The first election is not a leader change, because etcd does not serve clients before it.
-    if (leadership.changes > 1) this.#etcdReads.leaderChanged();
+    if (leadership.changeCount > 1) this.#etcdReads.onLeaderChanged();
   }
 
-  leaderUnreachable(): void {
+  onLeaderUnreachable(): void {
     // Do nothing, because the leader may come back before another one is elected.
   }
 
-  asksAgain(sequence: number, isLocal: boolean): boolean {
+  retryProposal(sequence: number, isLocal: boolean): boolean {
     const { proposals } = this.#dependencies;
     const data = proposals.dataOf(sequence);
     // Only local v3 clients get an error. v2 clients and the clients of other members are not notified.
-    if (isLocal && data !== undefined && isOfV3(data)) proposals.refuse(sequence, 'E_RAFT_DROPPED');
+    if (isLocal && data !== undefined && isV3Command(data))
+      proposals.reject(sequence, 'E_RAFT_DROPPED');
     return false;
   }
 
-  causeOf({ startedAt, sentAt, data }: Unanswered): RequestFailure {
+  classifyProposalTimeout({ startedAt, sentAt, data }: PendingProposal): RequestFailure {
     // The request never reached Raft.
-    if (sentAt === undefined && isOfV3(data)) return 'E_RAFT_NEVER_SENT';
-    return this.causeOfRead(startedAt);
+    if (sentAt === undefined && isV3Command(data)) return 'E_RAFT_NEVER_SENT';
+    return this.classifyReadTimeout(startedAt);
   }
 
-  causeOfRead(startedAt: number): RequestFailure {
+  classifyReadTimeout(startedAt: number): RequestFailure {
     const { core, electionTimeoutMs, upSince } = this.#dependencies;
     if (startedShortlyBeforeElection(startedAt, this.#electedAt, electionTimeoutMs)) {
       return 'E_RAFT_TIMEOUT_LEADER_FAILED';

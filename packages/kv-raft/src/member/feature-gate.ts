@@ -7,7 +7,7 @@ import type { Logger } from '@corral/kit';
 import type { Entry, NodeId } from '@corral/raft';
 import type { Applier } from './applier.js';
 import type { Member } from './backend.js';
-import { levelOfEntries, entryLevel, startWithV3 } from '../disk/entry-level.js';
+import { requiredLevelForEntries, entryLevel, v3Requirement } from '../disk/entry-level.js';
 
 export type FeatureGateOptions = {
   readonly self: NodeId;
@@ -41,7 +41,7 @@ export class FeatureGate {
     this.#options = options;
   }
 
-  static isRefusal(reason: string): boolean {
+  static isRejection(reason: string): boolean {
     return reason.startsWith(rejectionPrefixes[entryLevel.v3]);
   }
 
@@ -49,42 +49,42 @@ export class FeatureGate {
    * Raises the required level to match `entries` and the applied state. Must be called before the
    * entries are sent to any peer.
    */
-  look(entries: readonly Entry[]): void {
+  scanEntries(entries: readonly Entry[]): void {
     if (this.#requiredLevel === entryLevel.learners) return;
-    const level = Math.max(this.#appliedLevel(), levelOfEntries(entries));
+    const level = Math.max(this.#appliedLevel(), requiredLevelForEntries(entries));
     if (level <= this.#requiredLevel) return;
     this.#requiredLevel = level;
     const feature = level === entryLevel.v3 ? 'contains v3 data' : 'has learners';
-    this.#options.logger.info(`the cluster ${feature}: members need ${startWithV3} from now on`);
+    this.#options.logger.info(`the cluster ${feature}: members need ${v3Requirement} from now on`);
     this.#options.onLevel(level);
   }
 
-  connected(node: NodeId, level: number): void {
+  onPeerUp(node: NodeId, level: number): void {
     this.#reportedLevels.set(node, level);
   }
 
-  disconnected(node: NodeId): void {
+  onPeerDown(node: NodeId): void {
     this.#reportedLevels.delete(node);
   }
 
   /** Returns the reason why a leader may not yet propose an entry of `level`, or undefined if it may. */
-  whyNot(level: GatedLevel = entryLevel.v3): string | undefined {
+  checkClusterSupport(level: GatedLevel = entryLevel.v3): string | undefined {
     if (this.#requiredLevel >= level) return undefined;
     const { members, appliedTerm } = this.#options.applier;
     // A new leader may not have applied what the members published under the previous leader.
     const isUpToDate = appliedTerm === this.#options.term();
     const hasStarted = (id: NodeId): boolean =>
-      this.#reportedLevels.has(id) || members.understands(id) !== undefined;
+      this.#reportedLevels.has(id) || members.capabilitiesOf(id) !== undefined;
     const unsupportedMembers = members
       .list()
-      .filter(({ id }) => !this.serves(id, level) && (hasStarted(id) || !isUpToDate));
+      .filter(({ id }) => !this.supports(id, level) && (hasStarted(id) || !isUpToDate));
     return unsupportedMembers.length === 0
       ? undefined
       : `${rejectionPrefixes[level]}${unsupportedMembers.map(formatMemberName).join(', ')}`;
   }
 
   /** Whether the member is known to support entries of `level`. */
-  serves(id: NodeId, level: GatedLevel = entryLevel.v3): boolean {
+  supports(id: NodeId, level: GatedLevel = entryLevel.v3): boolean {
     const { self, level: localLevel, applier } = this.#options;
     const memberLevel =
       id === self ? localLevel : (this.#reportedLevels.get(id) ?? applier.members.levelOf(id));
@@ -92,7 +92,7 @@ export class FeatureGate {
   }
 
   /** Formats the error for a follower's client when the leader `id` does not support the request. */
-  refusalOf(id: NodeId, level: GatedLevel = entryLevel.v3): string {
+  formatRejection(id: NodeId, level: GatedLevel = entryLevel.v3): string {
     const member = this.#options.applier.members.get(id);
     return `${rejectionPrefixes[level]}${member === undefined ? id : formatMemberName(member)}`;
   }

@@ -1,7 +1,7 @@
 // Forwards membership changes from a follower to the leader, which responds only if it rejects the
 // change. `MemberChanges` resends requests that get lost.
 import type { NodeId } from '@corral/raft';
-import type { MemberRefusal } from './backend.js';
+import type { MemberRejection } from './backend.js';
 import { changeKinds } from './change-rules.js';
 import type { ChangeRequest, MemberChanges } from './member-changes.js';
 import { RequestCodecError } from '../disk/request-codec.js';
@@ -9,7 +9,7 @@ import type { HostMessage, Transport } from '../peer/transport.js';
 
 export type ForwardedChangesOptions = {
   readonly transport: Pick<Transport, 'connected' | 'sendHost'>;
-  readonly changes: Pick<MemberChanges, 'take' | 'refused'>;
+  readonly changes: Pick<MemberChanges, 'enqueue' | 'onRejected'>;
 };
 
 export class ForwardedChanges {
@@ -29,18 +29,18 @@ export class ForwardedChanges {
     return true;
   }
 
-  take(from: NodeId, { requestId, change }: HostMessage & { kind: 'proposeChange' }): void {
+  onRequest(from: NodeId, { requestId, change }: HostMessage & { kind: 'proposeChange' }): void {
     const { changes, transport } = this.#options;
     const request = readChangeRequest(JSON.parse(Buffer.from(change).toString('utf8')));
-    changes.take(request, (rejection) => {
+    changes.enqueue(request, (rejection) => {
       const error = { code: rejection.kind, message: JSON.stringify(rejection) };
       transport.sendHost(from, { kind: 'changeAnswer', requestId, error });
     });
   }
 
-  answered({ requestId, error }: HostMessage & { kind: 'changeAnswer' }): void {
+  onResponse({ requestId, error }: HostMessage & { kind: 'changeAnswer' }): void {
     if (error === undefined) return;
-    this.#options.changes.refused(requestId, JSON.parse(error.message) as MemberRefusal);
+    this.#options.changes.onRejected(requestId, JSON.parse(error.message) as MemberRejection);
   }
 }
 

@@ -10,7 +10,7 @@ export type FullDiskOptions = {
   readonly logger: Logger;
   readonly host: Pick<RaftHost, 'isSaving'>;
   /** Does nothing unless this member is the leader. Resolves when the attempt is over, even if it failed. */
-  readonly leadElsewhere: () => Promise<void>;
+  readonly transferLeadership: () => Promise<void>;
 };
 
 export class FullDisk {
@@ -44,7 +44,7 @@ export class FullDisk {
   #startTransfer(): void {
     if (this.#isTransferring) return;
     this.#isTransferring = true;
-    void this.#options.leadElsewhere().finally(() => {
+    void this.#options.transferLeadership().finally(() => {
       this.#isTransferring = false;
     });
   }

@@ -6,13 +6,13 @@ import type { NodeId, RaftNode } from '@corral/raft';
 import type { Transport } from '../peer/transport.js';
 
 /** Does nothing unless this member is the leader. Resolves when another member is the leader, or on timeout. */
-export async function handOver(options: {
+export async function transferLeadership(options: {
   readonly core: RaftNode;
   readonly transport: Pick<Transport, 'connected'>;
   readonly clock: Clock;
   readonly schedule: () => void;
-  readonly withinMs: number;
-  readonly lookMs?: number;
+  readonly timeoutMs: number;
+  readonly pollIntervalMs?: number;
   /**
    * If set, the target is the longest-connected member, as in etcd. By default it is the member
    * with the most complete log.
@@ -26,31 +26,31 @@ export async function handOver(options: {
     .sort(
       ([a, progressA], [b, progressB]) => rank(a, progressA.match) - rank(b, progressB.match),
     )[0];
-  if (core.role === 'leader' && best !== undefined) await handOverTo(best[0], options);
+  if (core.role === 'leader' && best !== undefined) await transferLeadershipTo(best[0], options);
 }
 
 /**
  * Resolves to true once another member is the leader, and to false if this member is not the leader
  * or the transfer times out.
  */
-export async function handOverTo(
+export async function transferLeadershipTo(
   member: NodeId,
   options: {
     readonly core: RaftNode;
     readonly clock: Clock;
     readonly schedule: () => void;
-    readonly withinMs: number;
+    readonly timeoutMs: number;
     /** How often to check who the leader is. */
-    readonly lookMs?: number;
+    readonly pollIntervalMs?: number;
   },
 ): Promise<boolean> {
-  const { core, clock, schedule, withinMs, lookMs = 5 } = options;
-  const deadline = clock.now() + withinMs;
+  const { core, clock, schedule, timeoutMs, pollIntervalMs = 5 } = options;
+  const deadline = clock.now() + timeoutMs;
   if (!core.transferLeadership(member).ok) return false;
   schedule();
   while (core.role === 'leader' || core.leader === undefined) {
     if (clock.now() >= deadline) return false;
-    await clock.sleep(lookMs);
+    await clock.sleep(pollIntervalMs);
   }
   return true;
 }

@@ -8,7 +8,7 @@ import type { PeerDownReason } from '../peer/transport.js';
 /** etcd's connections close after nine unanswered TCP keep-alive probes, sent 30 s apart. */
 export const silenceMsMax = 300_000;
 
-export class HeldConnections {
+export class ConnectionUptime {
   readonly #clock: Clock;
   readonly #graceMs: number;
   readonly #peers = new Map<NodeId, { readonly since: number; silentSince: number }>();
@@ -19,19 +19,19 @@ export class HeldConnections {
     this.#graceMs = silenceMsMax - silenceMs;
   }
 
-  up(id: NodeId): void {
+  onPeerUp(id: NodeId): void {
     const since = this.#findConnection(id)?.since ?? this.#clock.now();
     this.#peers.set(id, { since, silentSince: Infinity });
   }
 
-  down(id: NodeId, reason: PeerDownReason): void {
+  onPeerDown(id: NodeId, reason: PeerDownReason): void {
     const peer = this.#peers.get(id);
     if (reason !== 'silent') this.#peers.delete(id);
     else if (peer !== undefined) peer.silentSince = Math.min(peer.silentSince, this.#clock.now());
   }
 
   /** Returns undefined if the peer is not connected. */
-  heldMs(id: NodeId): number | undefined {
+  uptimeMs(id: NodeId): number | undefined {
     const peer = this.#findConnection(id);
     return peer && this.#clock.now() - peer.since;
   }

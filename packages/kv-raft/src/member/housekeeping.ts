@@ -4,11 +4,11 @@
 import type { NodeId, RaftNode } from '@corral/raft';
 import type { Applier } from './applier.js';
 import { clusterVersionCommand, firstTerm, publishCommand } from './members.js';
-import type { Understands } from './members.js';
+import type { Capabilities } from './members.js';
 import type { Proposals } from './proposals.js';
 import { clusterVersion, serverVersion } from '../config/version.js';
 import type { EtcdServerOptions } from './etcd-server-options.js';
-import { entryLevel, levelWith } from '../disk/entry-level.js';
+import { entryLevel, supportedLevel } from '../disk/entry-level.js';
 
 export type HousekeepingOptions = {
   readonly memberId: NodeId;
@@ -82,7 +82,9 @@ export class Housekeeping {
     const { members } = applier;
     const currentVersion = members.clusterVersion;
     if (this.#isRaisingVersion || currentVersion === undefined) return;
-    const lowest = lowestVersion(members.list().map(({ id }) => members.understands(id)?.version));
+    const lowest = lowestVersion(
+      members.list().map(({ id }) => members.capabilitiesOf(id)?.version),
+    );
     if (lowest === undefined || !isOlderVersion(currentVersion, lowest)) return;
     this.#isRaisingVersion = true;
     void proposals.add(clusterVersionCommand(lowest)).then((outcome) => {
@@ -105,12 +107,12 @@ export class Housekeeping {
   #publish(): void {
     const { memberId: id, applier, proposals, clusterId } = this.#options;
     const { name, advertiseClientUrls, v3, version = serverVersion, logger } = this.#serverOptions;
-    const capabilities = { level: levelWith(v3), version };
+    const capabilities = { level: supportedLevel(v3), version };
     const localMember = applier.members.get(id);
     if (localMember === undefined) return;
     const sortedUrls = [...advertiseClientUrls].sort();
     const areCapabilitiesPublished = sameCapabilities(
-      applier.members.understands(id),
+      applier.members.capabilitiesOf(id),
       capabilities,
     );
     if (
@@ -126,7 +128,7 @@ export class Housekeeping {
     if (this.#isPublishing) return;
     this.#isPublishing = true;
     void proposals
-      .add(publishCommand({ id, name, clientUrls: sortedUrls, understands: capabilities }))
+      .add(publishCommand({ id, name, clientUrls: sortedUrls, capabilities }))
       .then((outcome) => {
         this.#isPublishing = false;
         if (!outcome.ok) return;
@@ -167,8 +169,8 @@ export class Housekeeping {
 
 /** A v2-only member publishes neither level nor version, so its version is not compared. */
 function sameCapabilities(
-  published: Understands | undefined,
-  { level, version }: Understands,
+  published: Capabilities | undefined,
+  { level, version }: Capabilities,
 ): boolean {
   return published?.level === level && (level === entryLevel.v2 || published.version === version);
 }

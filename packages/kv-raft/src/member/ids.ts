@@ -50,7 +50,7 @@ export function compareIds(a: string, b: string): number {
 }
 
 /** The error for a member that its peers have seen before, but whose log is empty. */
-export function bootstrappedBefore(memberId: NodeId): LostDataError {
+export function alreadyBootstrappedError(memberId: NodeId): LostDataError {
   return new LostDataError(
     'E_BOOTSTRAPPED_BEFORE',
     `member ${memberId} has already been bootstrapped, and its data is gone, so it must ` +

@@ -5,7 +5,7 @@ import type { Entry, NodeId } from '@corral/raft';
 import type { PeerAddress } from '../peer/transport.js';
 import { attributesPath, membersPath } from './members.js';
 import type { Members } from './members.js';
-import { pathSetBelow } from '../disk/request-codec.js';
+import { readSetPathUnder } from '../disk/request-codec.js';
 
 const attributesPathPattern = new RegExp(`^${attributesPath('([0-9a-f]+)')}$`);
 
@@ -17,7 +17,7 @@ export type KnownPeersOptions = {
   /** How long to keep the connection to a removed member. */
   readonly lingerMs: number;
   /** Called when `lingerMs` has elapsed for a removed member. */
-  readonly onGone: () => void;
+  readonly onLingerExpired: () => void;
 };
 
 export class KnownPeers {
@@ -35,10 +35,10 @@ export class KnownPeers {
    * until the entries are applied, which needs a leader, because a member that lost its data could
    * vote in the meantime.
    */
-  look(entries: readonly Entry[]): boolean {
+  scanEntries(entries: readonly Entry[]): boolean {
     const sizeBefore = this.#publishing.size;
     for (const entry of entries) {
-      const id = publisherIn(entry);
+      const id = findPublisher(entry);
       if (id !== undefined) this.#publishing.add(id);
     }
     return this.#publishing.size > sizeBefore;
@@ -54,7 +54,7 @@ export class KnownPeers {
     const peers = [...members.list(), ...(isSelfInLog ? [] : seeds)];
     const peersById = new Map(
       peers.map(({ id, peerUrls }) => {
-        const hasStarted = members.understands(id) !== undefined || this.#publishing.has(id);
+        const hasStarted = members.capabilitiesOf(id) !== undefined || this.#publishing.has(id);
         return [id, { id, peerUrls, hasStarted }];
       }),
     );
@@ -68,11 +68,11 @@ export class KnownPeers {
    * Keeps the connection to a removed member open for a while, so that it receives its removal and
    * all earlier entries. It needs them to report the outcome of its clients' requests.
    */
-  removed(member: NodeId): void {
-    const { clock, lingerMs, onGone } = this.#options;
+  onMemberRemoved(member: NodeId): void {
+    const { clock, lingerMs, onLingerExpired } = this.#options;
     const timer = clock.setTimer(lingerMs, () => {
       this.#leaving.delete(member);
-      onGone();
+      onLingerExpired();
     });
     this.#leaving.set(member, timer);
   }
@@ -84,6 +84,6 @@ export class KnownPeers {
 }
 
 /** Returns the member that publishes its URLs in this entry, if any. */
-export function publisherIn({ data }: Entry): NodeId | undefined {
-  return attributesPathPattern.exec(pathSetBelow(data, membersPath) ?? '')?.[1];
+export function findPublisher({ data }: Entry): NodeId | undefined {
+  return attributesPathPattern.exec(readSetPathUnder(data, membersPath) ?? '')?.[1];
 }

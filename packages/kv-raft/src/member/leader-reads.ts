@@ -1,14 +1,14 @@
 // Routes ReadIndex requests. A follower sends them to the leader. The leader passes them to its
 // Raft core, both for local clients and for those of other members.
 import type { NodeId, RaftNode } from '@corral/raft';
-import type { Reads } from './read-barrier.js';
+import type { ReadQueue } from './read-barrier.js';
 import type { Transport } from '../peer/transport.js';
 
 export type LeaderReadsOptions = {
   readonly core: Pick<RaftNode, 'leader' | 'role' | 'requestRead'>;
   readonly transport: Pick<Transport, 'connected' | 'sendHost'>;
   /** The read queues of this member's clients. */
-  readonly reads: Iterable<Pick<Reads, 'confirm' | 'fail'>>;
+  readonly reads: Iterable<Pick<ReadQueue, 'confirm' | 'fail'>>;
 };
 
 export class LeaderReads {
@@ -25,7 +25,7 @@ export class LeaderReads {
   }
 
   /** Asks the leader to confirm a round. Returns false if no leader can take the request. */
-  ask(round: number): boolean {
+  requestReadIndex(round: number): boolean {
     const { core, transport } = this.#options;
     const { leader, role } = core;
     if (role === 'leader') return this.#requestFromCore({ round });
@@ -38,7 +38,7 @@ export class LeaderReads {
    * Handles a request from a peer. The peer considers this member its leader, and the core relies
    * on that (`askerConfirms`).
    */
-  askedBy(from: NodeId, round: number): void {
+  onPeerRequest(from: NodeId, round: number): void {
     if (!this.#requestFromCore({ from, round })) this.#respond(from, round, undefined);
   }
 
@@ -46,17 +46,17 @@ export class LeaderReads {
    * Handles the core's result. `index` must be applied before the read is served, and is undefined
    * if the request failed.
    */
-  answered(id: number, index: number | undefined): void {
+  onCoreResult(id: number, index: number | undefined): void {
     const request = this.#pending.get(id);
     if (request === undefined) return;
     this.#pending.delete(id);
     const { from, round } = request;
     if (from !== undefined) this.#respond(from, round, index);
-    else this.confirmed(round, index);
+    else this.onLeaderResponse(round, index);
   }
 
   /** Handles the leader's response to a request from this member. `index` is undefined if the request failed. */
-  confirmed(round: number, index: number | undefined): void {
+  onLeaderResponse(round: number, index: number | undefined): void {
     for (const reads of this.#options.reads) {
       if (index === undefined) reads.fail(round);
       else reads.confirm(round, index);

@@ -15,7 +15,7 @@ export class Leadership {
   leaderSinceWallTime: number | undefined;
   /** When the leaderless period started, in monotonic milliseconds. Undefined while there is a leader. */
   leaderlessSince: number | undefined;
-  changes = 0;
+  changeCount = 0;
 
   constructor(options: { self: NodeId; clock: Clock; logger: Logger; soft: SoftState }) {
     this.#self = options.self;
@@ -26,12 +26,12 @@ export class Leadership {
   }
 
   /** Whether this process has ever known a leader. */
-  get seen(): boolean {
-    return this.changes > 0;
+  get hasSeenLeader(): boolean {
+    return this.changeCount > 0;
   }
 
   /** Whether this leader and term are the ones that `record` saw last. */
-  isNoted({ leader, term }: Pick<SoftState, 'leader' | 'term'>): boolean {
+  isRecorded({ leader, term }: Pick<SoftState, 'leader' | 'term'>): boolean {
     return leader === this.#soft.leader && term === this.#soft.term;
   }
 
@@ -39,7 +39,7 @@ export class Leadership {
    * Records the core's new soft state. Returns undefined if neither the leader nor the term
    * changed. `lost` and `elected` can both be true.
    */
-  note(soft: SoftState): { readonly lost: boolean; readonly found: boolean } | undefined {
+  record(soft: SoftState): { readonly lost: boolean; readonly elected: boolean } | undefined {
     const previous = this.#soft;
     this.#soft = soft;
     const lostLeader = soft.leader === undefined ? previous.leader : undefined;
@@ -49,18 +49,18 @@ export class Leadership {
     if (soft.leader === previous.leader && soft.term === previous.term) return undefined;
     if (soft.leader === undefined) {
       this.leaderlessSince ??= this.#clock.now();
-      return { lost: previous.leader !== undefined, found: false };
+      return { lost: previous.leader !== undefined, elected: false };
     }
     this.leaderlessSince = undefined;
     this.leaderSince = this.#clock.now();
     this.leaderSinceWallTime = this.#clock.wallTime();
-    this.changes += 1;
+    this.changeCount += 1;
     this.#logger.info('leader elected', {
       term: soft.term,
       leader: soft.leader,
       role: soft.role,
     });
-    return { lost: previous.leader !== undefined, found: true };
+    return { lost: previous.leader !== undefined, elected: true };
   }
 
   #logVote({ term, vote }: SoftState): void {
@@ -75,7 +75,7 @@ export class Leadership {
  * member with the lowest ID among them starts a pre-vote. The pre-vote is rejected if there is
  * already a live leader.
  */
-export function goesFirst(
+export function shouldCampaignFirst(
   self: NodeId,
   voters: Iterable<NodeId>,
   connected: (id: NodeId) => boolean,

@@ -16,29 +16,29 @@ import type {
 } from './backend.js';
 import { runtimeMemberId } from './ids.js';
 import type { EtcdServerOptions } from './etcd-server-options.js';
-import { handOverTo } from './hand-over.js';
+import { transferLeadershipTo } from './hand-over.js';
 import type { Leadership } from './leadership.js';
 import type { MemberChanges } from './member-changes.js';
 import type { Proposals } from './proposals.js';
 import type { RaftStats } from './raft-stats.js';
-import type { ReadOutcome, Reads } from './read-barrier.js';
+import type { ReadOutcome, ReadQueue } from './read-barrier.js';
 import type { Request, V3Command } from '../disk/request-codec.js';
 import { countersView, raftStatusView, selfStatsView } from './server-views.js';
 import { serverVersion } from '../config/version.js';
 
-export type BackendParts = {
+export type BackendComponents = {
   readonly options: EtcdServerOptions;
   readonly applier: Applier;
   readonly core: RaftNode;
   readonly proposals: Proposals;
-  readonly reads: Reads;
-  readonly v3Reads: Reads;
+  readonly reads: ReadQueue;
+  readonly v3Reads: ReadQueue;
   readonly changes: MemberChanges;
   readonly leadership: Leadership;
   readonly stats: RaftStats;
   readonly linkTo: Backend['linkTo'];
   readonly isPublished: () => boolean;
-  readonly diskFull: () => boolean;
+  readonly isDiskFull: () => boolean;
   readonly isRestoring: () => boolean;
   readonly schedule: () => void;
 };
@@ -46,11 +46,11 @@ export type BackendParts = {
 export class MemberBackend implements Backend {
   readonly clusterId: string;
   readonly memberId: string;
-  readonly #components: BackendParts;
+  readonly #components: BackendComponents;
   readonly #startTime: number;
   readonly #startedAt: number;
 
-  constructor(components: BackendParts) {
+  constructor(components: BackendComponents) {
     this.#components = components;
     const { identity } = components.options.recovered;
     this.clusterId = identity.clusterId;
@@ -132,7 +132,7 @@ export class MemberBackend implements Backend {
     return this.#waitForReadBarrier(this.#components.v3Reads);
   }
 
-  async #waitForReadBarrier(reads: Reads): Promise<ReadOutcome> {
+  async #waitForReadBarrier(reads: ReadQueue): Promise<ReadOutcome> {
     const readsViaLog = this.#components.options.quorumRead === 'log';
     const pending = readsViaLog
       ? this.#components.proposals.add({ kind: 'barrier' })
@@ -160,15 +160,15 @@ export class MemberBackend implements Backend {
   }
 
   promoteMember(id: string): Promise<MemberOutcome> {
-    return this.#components.changes.ask({ kind: 'promote', id, peerUrls: [] });
+    return this.#components.changes.submit({ kind: 'promote', id, peerUrls: [] });
   }
 
   removeMember(id: string): Promise<MemberOutcome> {
-    return this.#components.changes.ask({ kind: 'remove', id, peerUrls: [] });
+    return this.#components.changes.submit({ kind: 'remove', id, peerUrls: [] });
   }
 
   updateMember(id: string, peerUrls: readonly string[]): Promise<MemberOutcome> {
-    return this.#components.changes.ask({ kind: 'update', id, peerUrls: [...peerUrls].sort() });
+    return this.#components.changes.submit({ kind: 'update', id, peerUrls: [...peerUrls].sort() });
   }
 
   isRemoved(id: string): boolean {
@@ -182,7 +182,7 @@ export class MemberBackend implements Backend {
   moveLeader(id: string): Promise<boolean> {
     const { core, options, schedule } = this.#components;
     const timeoutMs = options.raft.electionTicks * options.tickMs;
-    return handOverTo(id, { core, clock: options.clock, schedule, withinMs: timeoutMs });
+    return transferLeadershipTo(id, { core, clock: options.clock, schedule, timeoutMs });
   }
 
   selfStats(): SelfStats {
@@ -203,7 +203,7 @@ export class MemberBackend implements Backend {
   counters(): ReadonlyMap<string, number> {
     return countersView({
       status: this.#components.core.status(),
-      leaderChanges: this.#components.leadership.changes,
+      leaderChanges: this.#components.leadership.changeCount,
       pendingProposals: this.#components.proposals.size,
       isRestoring: this.#components.isRestoring(),
       disk: this.#components.options.storage.stats,
@@ -220,11 +220,12 @@ export class MemberBackend implements Backend {
 
   #addMember(kind: 'add' | 'addLearner', peerUrls: readonly string[]): Promise<MemberOutcome> {
     const id = runtimeMemberId(peerUrls, this.#components.options.clock.wallTime());
-    return this.#components.changes.ask({ kind, id, peerUrls: [...peerUrls].sort() });
+    return this.#components.changes.submit({ kind, id, peerUrls: [...peerUrls].sort() });
   }
 
   #propose(request: Request): Promise<ProposalOutcome> {
-    if (this.#components.diskFull()) return Promise.resolve({ ok: false, failure: 'E_DISK_FULL' });
+    if (this.#components.isDiskFull())
+      return Promise.resolve({ ok: false, failure: 'E_DISK_FULL' });
     const pending = this.#components.proposals.add(request);
     this.#components.schedule();
     return pending;

@@ -7,16 +7,21 @@
 import type { Clock, Logger } from '@corral/kit';
 import type { MembershipChange, NodeId, RaftNode } from '@corral/raft';
 import { entryLevel } from '../disk/entry-level.js';
-import type { Member, MemberOutcome, MemberRefusal, RequestFailure } from './backend.js';
-import { whyNot, whyNotReady, whyUnhealthy, whyUnsafe } from './change-rules.js';
-import type { ChangeKind, LogProgress, WantedChange } from './change-rules.js';
+import type { Member, MemberOutcome, MemberRejection, RequestFailure } from './backend.js';
+import {
+  validateChange,
+  checkLearnerReady,
+  checkConnectedQuorum,
+  checkStartedQuorum,
+} from './change-rules.js';
+import type { ChangeKind, LogProgress, RequestedChange } from './change-rules.js';
 import { decodeChangeContext, encodeChangeContext } from './members.js';
 import type { Members } from './members.js';
 import type { MemberMetrics } from './member-metrics.js';
 import type { FeatureGate } from './feature-gate.js';
 
 /** A change as it is sent to the leader. */
-export type ChangeRequest = WantedChange & {
+export type ChangeRequest = RequestedChange & {
   readonly session: number;
   readonly sequence: number;
 };
@@ -29,13 +34,13 @@ type PendingChange = {
   /** Whether a copy was sent to an earlier leader, which may have appended it. */
   resent: boolean;
   /** The leader's rejection, held back until this member has applied the change that caused it. */
-  refusal: MemberRefusal | undefined;
+  deferredRejection: MemberRejection | undefined;
 };
 
 /** A change that the leader queues until the core can accept it. */
 type QueuedChange = {
   readonly request: ChangeRequest;
-  readonly answer: (rejection: MemberRefusal) => void;
+  readonly reject: (rejection: MemberRejection) => void;
 };
 
 export type MemberChangesOptions = {
@@ -52,14 +57,14 @@ export type MemberChangesOptions = {
   /** The maximum number of learners. Defaults to etcd's limit. */
   readonly learnersMax: number | undefined;
   /** Knows whether all members support learners. */
-  readonly gate: Pick<FeatureGate, 'whyNot' | 'serves' | 'refusalOf'>;
+  readonly gate: Pick<FeatureGate, 'checkClusterSupport' | 'supports' | 'formatRejection'>;
   readonly takeSequence: () => number;
   readonly schedule: () => void;
   /** Forwards a change to the leader. Returns false if the leader is not reachable. */
   readonly sendToLeader: (leader: NodeId, request: ChangeRequest) => boolean;
   readonly connected: (id: NodeId) => boolean;
   /** How long a peer has been connected, as etcd would see it. */
-  readonly heldMs: (id: NodeId) => number | undefined;
+  readonly uptimeMs: (id: NodeId) => number | undefined;
 };
 
 const queuedChangesMax = 64;
@@ -88,7 +93,7 @@ export class MemberChanges {
   }
 
   /** Submits a change for a local client. The promise never rejects. */
-  ask(change: WantedChange): Promise<MemberOutcome> {
+  submit(change: RequestedChange): Promise<MemberOutcome> {
     const { members, session, takeSequence, clock, schedule } = this.#options;
     const sequence = takeSequence();
     const request: ChangeRequest = { ...change, session, sequence };
@@ -101,19 +106,19 @@ export class MemberChanges {
     if (rejection !== undefined) return Promise.resolve({ ok: false, refusal: rejection });
     return new Promise((resolve) => {
       const pending = { request, startedAt: clock.now(), resolve, sent: false, resent: false };
-      this.#pending.set(sequence, { ...pending, refusal: undefined });
+      this.#pending.set(sequence, { ...pending, deferredRejection: undefined });
       schedule();
     });
   }
 
   /** Queues a change for this member to propose as leader. */
-  take(request: ChangeRequest, reject: (rejection: MemberRefusal) => void): void {
+  enqueue(request: ChangeRequest, reject: (rejection: MemberRejection) => void): void {
     if (this.#queued.length >= queuedChangesMax) {
       reject({ kind: 'failed', failure: 'E_RAFT_TOO_MANY_REQUESTS' });
       return;
     }
     if (this.#queued.some((queued) => sameRequest(queued.request, request))) return;
-    this.#queued.push({ request, answer: reject });
+    this.#queued.push({ request, reject });
     this.#options.schedule();
   }
 
@@ -127,13 +132,13 @@ export class MemberChanges {
     for (const pending of this.#pending.values()) {
       if (pending.sent || leader === undefined) continue;
       const { sequence } = pending.request;
-      const reject = (rejection: MemberRefusal): void => this.refused(sequence, rejection);
+      const reject = (rejection: MemberRejection): void => this.onRejected(sequence, rejection);
       if (core.role === 'leader') {
         pending.sent = true;
-        this.take(pending.request, reject);
-      } else if (isLearnerChange(pending.request) && !gate.serves(leader, entryLevel.learners)) {
+        this.enqueue(pending.request, reject);
+      } else if (isLearnerChange(pending.request) && !gate.supports(leader, entryLevel.learners)) {
         // An older leader would close the connection on a request that it does not support.
-        reject(unsupportedRejection(gate.refusalOf(leader, entryLevel.learners)));
+        reject(unsupportedRejection(gate.formatRejection(leader, entryLevel.learners)));
       } else {
         pending.sent = sendToLeader(leader, pending.request);
       }
@@ -156,11 +161,11 @@ export class MemberChanges {
   }
 
   /** Handles the leader's rejection of a local client's change. */
-  refused(sequence: number, rejection: MemberRefusal): void {
+  onRejected(sequence: number, rejection: MemberRejection): void {
     const pending = this.#pending.get(sequence);
     if (pending === undefined) return;
     if (this.#shouldDeferRejection(pending, rejection)) {
-      pending.refusal = rejection;
+      pending.deferredRejection = rejection;
       return;
     }
     this.#pending.delete(sequence);
@@ -168,7 +173,7 @@ export class MemberChanges {
   }
 
   /** Called when this member has applied a change. */
-  applied(change: MembershipChange): void {
+  onApplied(change: MembershipChange): void {
     if (change.kind === 'add' && change.node === this.#promotingId) {
       this.#promotingId = undefined;
       this.#options.metrics?.promotions.add();
@@ -185,13 +190,13 @@ export class MemberChanges {
   }
 
   /** Called when a snapshot from the leader has replaced log entries, which may include membership changes. */
-  restored(): void {
+  onRestored(): void {
     this.#retryDeferredRejections();
   }
 
   expire(): void {
     const { clock, timeoutMs } = this.#options;
-    for (const [sequence, { startedAt, refusal: rejection }] of this.#pending) {
+    for (const [sequence, { startedAt, deferredRejection: rejection }] of this.#pending) {
       if (clock.now() - startedAt < timeoutMs) continue;
       this.#fail(sequence, rejection ?? { kind: 'failed', failure: 'E_RAFT_TIMEOUT' });
     }
@@ -203,7 +208,7 @@ export class MemberChanges {
     }
   }
 
-  #fail(sequence: number, rejection: MemberRefusal): void {
+  #fail(sequence: number, rejection: MemberRejection): void {
     const pending = this.#pending.get(sequence);
     this.#pending.delete(sequence);
     pending?.resolve({ ok: false, refusal: rejection });
@@ -211,8 +216,8 @@ export class MemberChanges {
 
   /** Delivers the rejections that were waiting for this member to catch up with the leader. */
   #retryDeferredRejections(): void {
-    for (const [sequence, { refusal: rejection }] of this.#pending) {
-      if (rejection !== undefined) this.refused(sequence, rejection);
+    for (const [sequence, { deferredRejection: rejection }] of this.#pending) {
+      if (rejection !== undefined) this.onRejected(sequence, rejection);
     }
   }
 
@@ -222,7 +227,7 @@ export class MemberChanges {
    * that it is gone. And that change may be an earlier copy of this request, which has then
    * succeeded.
    */
-  #shouldDeferRejection({ request, resent }: PendingChange, rejection: MemberRefusal): boolean {
+  #shouldDeferRejection({ request, resent }: PendingChange, rejection: MemberRejection): boolean {
     const { members } = this.#options;
     const { kind } = rejection;
     const member = members.get(request.id);
@@ -241,7 +246,7 @@ export class MemberChanges {
       const { request } = queued;
       const rejection = this.#validate(request);
       if (rejection !== undefined) {
-        queued.answer(rejection);
+        queued.reject(rejection);
         continue;
       }
       const { session, sequence, peerUrls } = request;
@@ -253,7 +258,7 @@ export class MemberChanges {
         logger.info('proposed membership change', { change: request.kind, member: request.id });
       } else if (proposed.reason === 'last-voter') {
         const reason = 'the last member that has started cannot be removed';
-        queued.answer({ kind: 'unsafe', reason });
+        queued.reject({ kind: 'unsafe', reason });
       } else {
         waiting.push(queued);
       }
@@ -261,15 +266,15 @@ export class MemberChanges {
     this.#queued = waiting;
   }
 
-  #validate(request: ChangeRequest): MemberRefusal | undefined {
+  #validate(request: ChangeRequest): MemberRejection | undefined {
     const { core, gate, members, strict, learnersMax } = this.#options;
     const unsupportedReason =
-      request.kind === 'addLearner' ? gate.whyNot(entryLevel.learners) : undefined;
+      request.kind === 'addLearner' ? gate.checkClusterSupport(entryLevel.learners) : undefined;
     return (
-      whyNot(request, members, learnersMax) ??
+      validateChange(request, members, learnersMax) ??
       (unsupportedReason === undefined ? undefined : unsupportedRejection(unsupportedReason)) ??
-      whyNotReady(request, members, core) ??
-      (strict ? whyUnsafe(request, members) : undefined)
+      checkLearnerReady(request, members, core) ??
+      (strict ? checkStartedQuorum(request, members) : undefined)
     );
   }
 
@@ -277,10 +282,10 @@ export class MemberChanges {
    * As in etcd, each member checks its own connections, and "not enough started members" takes
    * precedence over "unhealthy cluster".
    */
-  #checkHealth(change: WantedChange): MemberRefusal | undefined {
-    const { self, heldMs, members, strict } = this.#options;
-    const rejection = strict ? whyUnhealthy(change, members, self, heldMs) : undefined;
-    return rejection && (whyUnsafe(change, members) ?? rejection);
+  #checkHealth(change: RequestedChange): MemberRejection | undefined {
+    const { self, uptimeMs, members, strict } = this.#options;
+    const rejection = strict ? checkConnectedQuorum(change, members, self, uptimeMs) : undefined;
+    return rejection && (checkStartedQuorum(change, members) ?? rejection);
   }
 
   /** Turns announced members into voters once they are connected, one at a time. */
@@ -305,7 +310,7 @@ function isLearnerChange({ kind }: ChangeRequest): boolean {
   return kind === 'addLearner' || kind === 'promote';
 }
 
-function unsupportedRejection(message: string): MemberRefusal {
+function unsupportedRejection(message: string): MemberRejection {
   return { kind: 'failed', failure: 'E_V3_MEMBERS', message };
 }
 

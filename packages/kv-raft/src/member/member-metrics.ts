@@ -1,37 +1,37 @@
 // The counters and histograms of a member, for /metrics. Each component of the server receives the
 // ones that it updates. The names are those of etcd 2.3 and, where it has the same metric, etcd
 // 3.4. (etcd 2.3 documentation, metrics.md)
-import { Counter, Durations, doublingBounds } from '@corral/kit';
+import { Counter, DurationHistogram, exponentialBuckets } from '@corral/kit';
 
 /** 1 ms to 8 s, for disk operations and proposals. */
-const slowBuckets = doublingBounds(0.001, 14);
+const slowBuckets = exponentialBuckets(0.001, 14);
 /** 0.5 ms to 2 s, for peer messages. */
-const fastBuckets = doublingBounds(0.0005, 13);
+const fastBuckets = exponentialBuckets(0.0005, 13);
 
 export class MemberMetrics {
-  readonly walFsyncs = new Durations(
+  readonly walFsyncs = new DurationHistogram(
     slowBuckets,
     'etcd_wal_fsync_durations_seconds',
     'etcd_disk_wal_fsync_duration_seconds',
   ).fromZero();
   readonly walBytes = new Counter('etcd_disk_wal_write_bytes_total').fromZero();
   /** Time to save a local or received snapshot, from the first byte until its file name is synced. */
-  readonly snapshotSaves = new Durations(
+  readonly snapshotSaves = new DurationHistogram(
     slowBuckets,
     'etcd_snapshot_save_total_durations_seconds',
     'etcd_debugging_snap_save_total_duration_seconds',
   ).fromZero();
-  readonly snapshotFsyncs = new Durations(
+  readonly snapshotFsyncs = new DurationHistogram(
     slowBuckets,
     'etcd_snap_fsync_duration_seconds',
   ).fromZero();
   /** Time spent serializing the state for a local snapshot. */
-  readonly snapshotMaking = new Durations(
+  readonly snapshotMaking = new DurationHistogram(
     slowBuckets,
     'etcd_debugging_snap_save_marshalling_duration_seconds',
   ).fromZero();
   /** Time from a request until it is applied on this member. */
-  readonly proposals = new Durations(
+  readonly proposals = new DurationHistogram(
     slowBuckets,
     'etcd_server_proposal_durations_seconds',
   ).fromZero();
@@ -48,7 +48,10 @@ export class MemberMetrics {
   readonly heartbeatsLate = new Counter('etcd_server_heartbeat_send_failures_total').fromZero();
   /** Learners promoted while this member was the leader. */
   readonly promotions = new Counter('etcd_server_learner_promote_successes').fromZero();
-  readonly messagesSent = new Durations(fastBuckets, 'etcd_rafthttp_message_sent_latency_seconds');
+  readonly messagesSent = new DurationHistogram(
+    fastBuckets,
+    'etcd_rafthttp_message_sent_latency_seconds',
+  );
   readonly messagesFailed = new Counter('etcd_rafthttp_message_sent_failed_total');
   readonly peerFailures = new Counter('etcd_network_peer_sent_failures_total');
   readonly peerBytesSent = new Counter('etcd_network_peer_sent_bytes_total');

@@ -48,9 +48,9 @@ export function attributesPath(id: string): string {
  * The entry level and version that a member publishes. A member that publishes neither is an etcd
  * 2.3 without the v3 API.
  */
-export type Understands = { readonly level: number; readonly version: string };
+export type Capabilities = { readonly level: number; readonly version: string };
 
-export const saysNothing: Understands = { level: entryLevel.v2, version: clusterVersion };
+export const defaultCapabilities: Capabilities = { level: entryLevel.v2, version: clusterVersion };
 
 type SetCommand = Command & { readonly kind: 'set' };
 
@@ -59,11 +59,11 @@ export function publishCommand(member: {
   readonly id: string;
   readonly name: string;
   readonly clientUrls: readonly string[];
-  readonly understands: Understands;
+  readonly capabilities: Capabilities;
 }): SetCommand {
-  const { name, clientUrls, understands } = member;
+  const { name, clientUrls, capabilities } = member;
   // A v2-only member omits its capabilities, as releases without the v3 API do.
-  const extraAttributes = understands.level > entryLevel.v2 ? understands : {};
+  const extraAttributes = capabilities.level > entryLevel.v2 ? capabilities : {};
   const value = JSON.stringify({ name, clientURLs: clientUrls, ...extraAttributes });
   return permanentSet(attributesPath(member.id), value);
 }
@@ -76,7 +76,7 @@ export function clusterVersionCommand(version: string): SetCommand {
 export class Members {
   readonly #store: Store;
   #members = new Map<string, Member>();
-  readonly #capabilities = new Map<string, Understands>();
+  readonly #capabilities = new Map<string, Capabilities>();
   #removed = new Set<NodeId>();
   #version: string | undefined;
   #sorted: readonly Member[] | undefined;
@@ -104,7 +104,7 @@ export class Members {
   }
 
   /** Returns the capabilities that the member last published, or undefined if it has never started. */
-  understands(id: string): Understands | undefined {
+  capabilitiesOf(id: string): Capabilities | undefined {
     return this.#capabilities.get(id);
   }
 
@@ -171,7 +171,7 @@ export class Members {
   #read(id: string): Member {
     const raft = parseObject(this.#value(`${membersPath}/${id}/raftAttributes`));
     const published = parseObject(this.#value(attributesPath(id)));
-    const { name, level, version } = { ...saysNothing, ...published } as Understands & {
+    const { name, level, version } = { ...defaultCapabilities, ...published } as Capabilities & {
       name?: unknown;
     };
     if (name !== undefined) this.#capabilities.set(id, { level, version });

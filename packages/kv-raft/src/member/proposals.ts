@@ -7,14 +7,14 @@ import type { MemberMetrics } from './member-metrics.js';
 import { encodeRequest } from '../disk/request-codec.js';
 import type { Request } from '../disk/request-codec.js';
 
-export type Unanswered = {
+export type PendingProposal = {
   readonly data: Uint8Array;
   readonly startedAt: number;
   /** When the proposal was last sent to a leader. From then on, its outcome is unknown until it is applied. */
   readonly sentAt: number | undefined;
 };
 
-type TrackedProposal = Unanswered & {
+type TrackedProposal = PendingProposal & {
   readonly sequence: number;
   readonly data: Buffer;
   readonly resolve: (outcome: ProposalOutcome) => void;
@@ -22,7 +22,7 @@ type TrackedProposal = Unanswered & {
   /** How many times the proposal was sent to a leader. */
   attempts: number;
   /** A snapshot replaced log entries after the proposal was sent, so it may have been applied without notice. */
-  covered: boolean;
+  mayBeInSnapshot: boolean;
 };
 
 export type ProposalLimits = {
@@ -34,7 +34,7 @@ export type ProposalLimits = {
    * proposal past its deadline times out even if its result arrives before `expire` runs, which
    * happens when the process was paused.
    */
-  readonly asEtcd?: boolean;
+  readonly emulatesEtcd?: boolean;
   /** New proposals are rejected while the pending ones exceed this many bytes. */
   readonly pendingBytesMax: number;
 };
@@ -68,7 +68,7 @@ export class Proposals {
   }
 
   /** Whether `session` is the current session of this process, or one of its earlier ones. */
-  owns(session: number): boolean {
+  ownsSession(session: number): boolean {
     return session >= this.#options.session && session <= this.#session;
   }
 
@@ -76,7 +76,7 @@ export class Proposals {
    * Starts a new session, so that later proposals do not mark the earlier ones as finished. A
    * proposal that timed out can then still be applied, however many others have completed since.
    */
-  beginSession(): void {
+  startSession(): void {
     this.#session += 1;
   }
 
@@ -103,7 +103,7 @@ export class Proposals {
         resolve,
         sentAt: undefined,
         attempts: 0,
-        covered: false,
+        mayBeInSnapshot: false,
       };
       this.#pending.set(sequence, pending);
       this.#pendingBytes += data.length;
@@ -141,7 +141,7 @@ export class Proposals {
   }
 
   /** Drops the proposals that were queued for a lost leader. They are never sent, and time out. */
-  loseQueued(): void {
+  dropQueued(): void {
     this.takeQueued();
   }
 
@@ -160,34 +160,35 @@ export class Proposals {
    * Handles a proposal that the leader has no capacity for. Only a first attempt is rejected,
    * because after a resend the earlier copy may still be applied.
    */
-  overloaded(sequence: number): void {
-    this.refuseFirst(sequence, 'E_RAFT_TOO_MANY_REQUESTS');
+  rejectOverloaded(sequence: number): void {
+    this.rejectIfFirstAttempt(sequence, 'E_RAFT_TOO_MANY_REQUESTS');
   }
 
   /** Rejects a proposal unless it has been resent, in which case the earlier copy may still be applied. */
-  refuseFirst(sequence: number, failure: RequestFailure, message?: string): void {
+  rejectIfFirstAttempt(sequence: number, failure: RequestFailure, message?: string): void {
     if (this.#pending.get(sequence)?.attempts === 1) {
-      this.refuse(sequence, failure, message);
+      this.reject(sequence, failure, message);
     }
   }
 
-  refuse(sequence: number, failure: RequestFailure, message?: string): void {
+  reject(sequence: number, failure: RequestFailure, message?: string): void {
     this.#finish(sequence, { ok: false, failure, message });
   }
 
   /** Resolves a local proposal that has been applied. */
   settle(sequence: number, result: unknown): void {
     const pending = this.#pending.get(sequence);
-    if (this.#options.limits.asEtcd && pending !== undefined && this.#hasTimedOut(pending)) return;
+    if (this.#options.limits.emulatesEtcd && pending !== undefined && this.#hasTimedOut(pending))
+      return;
     this.#finish(sequence, { ok: true, answer: result });
   }
 
   /** Fails the proposals that have timed out, and requeues those that may have been lost. */
-  expire(classifyTimeout: (request: Unanswered) => RequestFailure): void {
+  expire(classifyTimeout: (request: PendingProposal) => RequestFailure): void {
     const now = this.#options.clock.now();
     for (const pending of this.#pending.values()) {
       if (this.#hasTimedOut(pending)) {
-        this.refuse(pending.sequence, classifyTimeout(pending));
+        this.reject(pending.sequence, classifyTimeout(pending));
       } else if (
         pending.sentAt !== undefined &&
         now - pending.sentAt >= this.#options.limits.resendMs
@@ -202,12 +203,12 @@ export class Proposals {
    * whose removal is in its log, and all earlier entries have been applied here. So the remaining
    * proposals will never be applied, unless a snapshot included them or another member relays them.
    */
-  removed(): void {
+  onRemoved(): void {
     this.#isRemoved = true;
-    const { asEtcd = false } = this.#options.limits;
-    for (const { sequence, covered, attempts } of [...this.#pending.values()]) {
-      const isOutcomeUnknown = covered || (asEtcd && attempts > 0);
-      this.refuse(sequence, isOutcomeUnknown ? 'E_RAFT_STOPPED' : 'E_RAFT_REMOVED');
+    const { emulatesEtcd = false } = this.#options.limits;
+    for (const { sequence, mayBeInSnapshot, attempts } of [...this.#pending.values()]) {
+      const isOutcomeUnknown = mayBeInSnapshot || (emulatesEtcd && attempts > 0);
+      this.reject(sequence, isOutcomeUnknown ? 'E_RAFT_STOPPED' : 'E_RAFT_REMOVED');
     }
   }
 
@@ -215,14 +216,14 @@ export class Proposals {
    * Called when a snapshot from the leader has replaced log entries, which may include proposals
    * that were already sent.
    */
-  restored(): void {
+  onRestored(): void {
     for (const pending of this.#pending.values()) {
-      if (pending.attempts > 0) pending.covered = true;
+      if (pending.attempts > 0) pending.mayBeInSnapshot = true;
     }
   }
 
   failAll(failure: RequestFailure): void {
-    for (const sequence of [...this.#pending.keys()]) this.refuse(sequence, failure);
+    for (const sequence of [...this.#pending.keys()]) this.reject(sequence, failure);
   }
 
   #hasTimedOut({ startedAt }: TrackedProposal): boolean {

@@ -2,7 +2,7 @@
 // them to the leader. Commands are batched while the leader's log is being written, because one
 // message and one write per batch cost every member much less than one per command.
 import type { NodeId, RaftNode } from '@corral/raft';
-import { RequestCodecError, isOfV3, readRequestId } from '../disk/request-codec.js';
+import { RequestCodecError, isV3Command, readRequestId } from '../disk/request-codec.js';
 import type { Proposals } from './proposals.js';
 import { FeatureGate } from './feature-gate.js';
 import { pendingBytesMax } from './limits.js';
@@ -11,7 +11,7 @@ import type { Transport } from '../peer/transport.js';
 export type ProposerOptions = {
   readonly core: Pick<RaftNode, 'role' | 'leader' | 'commit' | 'isLeaving' | 'propose'>;
   readonly proposals: Proposals;
-  readonly gate: Pick<FeatureGate, 'whyNot' | 'serves' | 'refusalOf'>;
+  readonly gate: Pick<FeatureGate, 'checkClusterSupport' | 'supports' | 'formatRejection'>;
   readonly transport: Pick<Transport, 'connected' | 'sendHost'>;
   /** Whether every member can apply the command. */
   readonly accepts: (data: Uint8Array) => boolean;
@@ -21,19 +21,19 @@ export type ProposerOptions = {
    * Whether a non-leader relays commands from peers to the leader. If false, it rejects them, and
    * the peers retry.
    */
-  readonly handsOn: boolean;
+  readonly relaysProposals: boolean;
   /**
    * Handles a proposal that was not appended. `isLocal` is true if this member rejected it as
    * leader. Returns true if it was queued for a retry.
    */
-  readonly asksAgain: (sequence: number, isLocal: boolean) => boolean;
+  readonly retryProposal: (sequence: number, isLocal: boolean) => boolean;
 };
 
 type PeerCommands = {
   readonly from: NodeId;
   readonly commands: readonly Uint8Array[];
   /** Whether `from` relayed the commands for a third member. */
-  readonly isHandedOn: boolean;
+  readonly isRelayed: boolean;
 };
 
 /** The approximate maximum size of a batch. */
@@ -58,15 +58,15 @@ export class Proposer {
    * Queues commands that a peer forwarded for its own clients, or relayed for a third member.
    * Throws if one is not a valid command.
    */
-  take(from: NodeId, commands: readonly Uint8Array[], isRelayed = false): void {
-    const { core, accepts, handsOn } = this.#options;
+  receive(from: NodeId, commands: readonly Uint8Array[], isRelayed = false): void {
+    const { core, accepts, relaysProposals } = this.#options;
     if (!commands.every(accepts)) throw new RequestCodecError('E_REQUEST_BYTES', 'not a command');
     // Drop the commands. Without a leader, the queue could grow without bound.
     if (this.#receivedBytes > pendingBytesMax) return;
-    this.#received.push({ from, commands, isHandedOn: isRelayed });
+    this.#received.push({ from, commands, isRelayed });
     // Pause, or two members that each consider the other the leader would relay the commands back
     // and forth nonstop.
-    if (handsOn && from === core.leader) this.#isPaused = true;
+    if (relaysProposals && from === core.leader) this.#isPaused = true;
     for (const { length } of commands) this.#receivedBytes += length;
   }
 
@@ -83,14 +83,14 @@ export class Proposer {
   }
 
   /** Handles local proposals that the leader (this member or another) did not append. */
-  refused(requestIds: readonly number[], reason: string, isLocal = false): void {
-    const { proposals, asksAgain } = this.#options;
+  onRejected(requestIds: readonly number[], reason: string, isLocal = false): void {
+    const { proposals, retryProposal } = this.#options;
     for (const id of requestIds) {
-      if (FeatureGate.isRefusal(reason)) {
-        proposals.refuseFirst(id, 'E_V3_MEMBERS', reason);
+      if (FeatureGate.isRejection(reason)) {
+        proposals.rejectIfFirstAttempt(id, 'E_V3_MEMBERS', reason);
       } else if (reason === 'too-much-uncommitted') {
-        proposals.overloaded(id);
-      } else if (asksAgain(id, isLocal)) {
+        proposals.rejectOverloaded(id);
+      } else if (retryProposal(id, isLocal)) {
         // That member is no longer the leader. Do not retry before the next tick.
         this.#isPaused = true;
       }
@@ -98,15 +98,15 @@ export class Proposer {
   }
 
   /** Ends a pause. Called on every tick, and when a new leader is known. */
-  goOn(): void {
+  resume(): void {
     this.#isPaused = false;
   }
 
   /** As in etcd, a non-leader keeps the commands that it received until there is a leader, and then relays them. */
   #flushReceived(): void {
-    const { core, handsOn, transport } = this.#options;
+    const { core, relaysProposals, transport } = this.#options;
     const { leader } = core;
-    const shouldRelay = handsOn && core.role !== 'leader';
+    const shouldRelay = relaysProposals && core.role !== 'leader';
     if (shouldRelay && leader === undefined) return;
     const received = this.#received;
     this.#received = [];
@@ -137,13 +137,13 @@ export class Proposer {
   #forward(leader: NodeId): void {
     const { transport, gate, proposals } = this.#options;
     if (!transport.connected(leader)) return;
-    const leaderLacksV3 = !gate.serves(leader);
+    const leaderLacksV3 = !gate.supports(leader);
     let commands: Buffer[] = [];
     let bytes = 0;
     for (const data of proposals.takeQueued()) {
-      if (leaderLacksV3 && isOfV3(data)) {
+      if (leaderLacksV3 && isV3Command(data)) {
         const { sequence } = readRequestId(data);
-        proposals.refuseFirst(sequence, 'E_V3_MEMBERS', gate.refusalOf(leader));
+        proposals.rejectIfFirstAttempt(sequence, 'E_V3_MEMBERS', gate.formatRejection(leader));
         continue;
       }
       if (commands.length > 0 && bytes + data.length > frameBytesMax) {
@@ -166,7 +166,11 @@ export class Proposer {
     // applied, and could not respond to its clients.
     const isLeaving = requester !== undefined && core.isLeaving(requester);
     for (const data of commands) {
-      let reason = isLeaving ? 'not-a-voter' : isOfV3(data) ? gate.whyNot() : undefined;
+      let reason = isLeaving
+        ? 'not-a-voter'
+        : isV3Command(data)
+          ? gate.checkClusterSupport()
+          : undefined;
       if (reason === undefined) {
         const proposed = core.propose(data, requester);
         if (proposed.ok) this.#lastProposedIndex = proposed.index;
@@ -178,8 +182,8 @@ export class Proposer {
       rejectedByReason.set(reason, ids);
     }
     for (const [reason, requestIds] of rejectedByReason) {
-      if (requester === undefined) this.refused(requestIds, reason, true);
-      else if (received?.isHandedOn === false) {
+      if (requester === undefined) this.onRejected(requestIds, reason, true);
+      else if (received?.isRelayed === false) {
         transport.sendHost(requester, { kind: 'proposalRefused', requestIds, reason });
       }
     }

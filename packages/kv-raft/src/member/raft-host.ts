@@ -15,7 +15,7 @@ import type {
   SoftState,
 } from '@corral/raft';
 import type { Applier } from './applier.js';
-import { entryBytes } from './limits.js';
+import { entryOverheadBytes } from './limits.js';
 import type { RaftStats } from './raft-stats.js';
 import { SaveQueue } from './save-queue.js';
 import type { Snapshotter } from './snapshotter.js';
@@ -60,7 +60,7 @@ export type RaftHostOptions = {
   readonly transport: Pick<Transport, 'send'>;
   readonly stats: Pick<RaftStats, 'onSend'>;
   readonly applier: HostedState;
-  readonly snapshotter: Pick<Snapshotter, 'installed' | 'maybeStart'>;
+  readonly snapshotter: Pick<Snapshotter, 'onInstalled' | 'maybeStart'>;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly tickMs: number;
@@ -105,7 +105,7 @@ export class RaftHost {
   }
 
   /** Whether the core knows of a membership change or a snapshot that has not been applied yet. */
-  get hasOldMembers(): boolean {
+  get hasStaleMembership(): boolean {
     return (
       this.#restoring !== undefined || this.#lastChangeIndex > this.#options.applier.appliedIndex
     );
@@ -156,7 +156,7 @@ export class RaftHost {
    * Treats a chunk of a large message as a heartbeat, at most once per tick, so that a slow
    * transfer is not mistaken for silence.
    */
-  partCame(from: NodeId): void {
+  onChunkReceived(from: NodeId): void {
     const { core, self } = this.#options;
     const { leader, term, role } = core;
     if (this.#chunkSenders.has(from)) return;
@@ -240,7 +240,7 @@ export class RaftHost {
         applier.apply(entry);
         // During startup there is no other work to yield to.
         while (remainingBytes === Infinity && applier.isBusy) applier.continue();
-        remainingBytes -= entryBytes + entry.data.length;
+        remainingBytes -= entryOverheadBytes + entry.data.length;
         if (remainingBytes > 0 && !applier.isBusy) continue;
         this.#continueLater();
         return;
@@ -308,7 +308,7 @@ export class RaftHost {
       await new Promise<void>((resolve) => defer(resolve));
       if (isObsolete()) return;
     }
-    snapshotter.installed(meta.index, bytes);
+    snapshotter.onInstalled(meta.index, bytes);
     logger.info('restored snapshot of the leader', { index: meta.index, term: meta.term });
     this.#restoring = undefined;
     listener.onRestored();

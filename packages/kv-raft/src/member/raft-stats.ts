@@ -54,7 +54,7 @@ export class RaftStats {
       this.sent.add(appendBytes(message));
       const lastEntry = message.entries.at(-1);
       if (lastEntry !== undefined)
-        this.#getOrCreateFollower(message.to).sentUpTo(lastEntry.index, this.#clock.now());
+        this.#getOrCreateFollower(message.to).recordSend(lastEntry.index, this.#clock.now());
     }
   }
 
@@ -72,12 +72,12 @@ export class RaftStats {
     if (message.kind !== 'appendReply') return;
     // Track only peers that this member has sent to, because anyone can connect with any ID.
     const follower = this.#followers.get(message.from);
-    if (message.accepted) follower?.answered(message.index, this.#clock.now());
-    else follower?.failed();
+    if (message.accepted) follower?.recordSuccess(message.index, this.#clock.now());
+    else follower?.recordFailure();
   }
 
   onUnreachable(id: string): void {
-    this.#followers.get(id)?.failed();
+    this.#followers.get(id)?.recordFailure();
   }
 
   /** Clears the statistics of all followers, including former members. Called when this member becomes leader. */
@@ -87,7 +87,7 @@ export class RaftStats {
   }
 
   followers(ids: readonly string[]): readonly FollowerStats[] {
-    return ids.map((id) => this.#getOrCreateFollower(id).view(id));
+    return ids.map((id) => this.#getOrCreateFollower(id).toStats(id));
   }
 
   #getOrCreateFollower(id: string): FollowerLatency {
@@ -104,7 +104,7 @@ export class RaftStats {
 export class RateWindow {
   readonly #clock: Clock;
   /** A ring buffer of the most recent messages. */
-  readonly #samples: { readonly at: number; readonly bytes: number }[] = [];
+  readonly #samples: { readonly time: number; readonly bytes: number }[] = [];
   #count = 0;
 
   constructor(clock: Clock) {
@@ -116,15 +116,15 @@ export class RateWindow {
   }
 
   add(bytes: number): void {
-    this.#samples[this.#count % windowSize] = { at: this.#clock.now(), bytes };
+    this.#samples[this.#count % windowSize] = { time: this.#clock.now(), bytes };
     this.#count += 1;
   }
 
   /** Returns the rates per second, which are 0 without recent traffic. */
   rates(): { readonly messages: number; readonly bytes: number } {
     const now = this.#clock.now();
-    const recent = this.#samples.filter(({ at }) => now - at <= windowMs);
-    const seconds = (now - Math.min(now, ...recent.map(({ at }) => at))) / 1000;
+    const recent = this.#samples.filter(({ time }) => now - time <= windowMs);
+    const seconds = (now - Math.min(now, ...recent.map(({ time }) => time))) / 1000;
     if (seconds === 0) return { messages: 0, bytes: 0 };
     const bytes = recent.reduce((sum, sample) => sum + sample.bytes, 0);
     return { messages: recent.length / seconds, bytes: bytes / seconds };
@@ -143,13 +143,13 @@ class FollowerLatency {
   #success = 0;
   #fail = 0;
 
-  sentUpTo(index: number, now: number): void {
+  recordSend(index: number, now: number): void {
     if (this.#sentIndex !== 0) return;
     this.#sentIndex = index;
     this.#sentAt = now;
   }
 
-  answered(index: number, now: number): void {
+  recordSuccess(index: number, now: number): void {
     this.#success += 1;
     if (this.#sentIndex === 0 || index < this.#sentIndex) return;
     this.#sentIndex = 0;
@@ -161,12 +161,12 @@ class FollowerLatency {
     this.#samples += 1;
   }
 
-  failed(): void {
+  recordFailure(): void {
     this.#fail += 1;
     this.#sentIndex = 0;
   }
 
-  view(id: string): FollowerStats {
+  toStats(id: string): FollowerStats {
     const average = this.#samples === 0 ? 0 : this.#sum / this.#samples;
     const variance = this.#samples === 0 ? 0 : this.#sumOfSquares / this.#samples - average ** 2;
     return {

@@ -16,7 +16,7 @@ export type ReadOutcome =
   | { readonly ok: false; readonly failure: RequestFailure };
 
 /** A queue of linearizable reads, which share ReadIndex rounds. */
-export interface Reads {
+export interface ReadQueue {
   /** Resolves when this member has applied everything that was acknowledged before the call. */
   wait(): Promise<ReadOutcome>;
   /** Requests a round for all waiting reads, unless too many rounds are in flight. */
@@ -26,7 +26,7 @@ export interface Reads {
   /** Reports that a round failed. */
   fail(round: number): void;
   /** Called when the applied index has advanced. */
-  applied(): void;
+  onApplied(): void;
   /**
    * Retries overdue rounds, and fails the reads that have timed out. `classifyTimeout` chooses the
    * failure from a read's start time.
@@ -36,7 +36,7 @@ export interface Reads {
 }
 
 type PendingRead = { readonly resolve: (outcome: ReadOutcome) => void; readonly startedAt: number };
-type Round = { reads: PendingRead[]; readonly askedAt: number };
+type Round = { reads: PendingRead[]; readonly sentAt: number };
 type ConfirmedRound = { readonly index: number; reads: readonly PendingRead[] };
 
 export type ReadBarrierOptions = {
@@ -50,14 +50,14 @@ export type ReadBarrierOptions = {
    */
   readonly nextRound: () => number;
   /** Sends the ReadIndex request for a round. Returns false if no leader can take it. */
-  readonly ask: (round: number) => boolean;
+  readonly requestReadIndex: (round: number) => boolean;
   readonly appliedIndex: () => number;
   readonly metrics?: Pick<MemberMetrics, 'readsSlow'> | undefined;
 };
 
 const roundsInFlightMax = 2;
 
-export class ReadBarrier implements Reads {
+export class ReadBarrier implements ReadQueue {
   readonly #options: ReadBarrierOptions;
   #waiting: PendingRead[] = [];
   readonly #inFlight = new Map<number, Round>();
@@ -78,8 +78,8 @@ export class ReadBarrier implements Reads {
   flush(): void {
     if (this.#waiting.length === 0 || this.#inFlight.size >= roundsInFlightMax) return;
     const round = this.#options.nextRound();
-    if (!this.#options.ask(round)) return;
-    this.#inFlight.set(round, { reads: this.#waiting, askedAt: this.#options.clock.now() });
+    if (!this.#options.requestReadIndex(round)) return;
+    this.#inFlight.set(round, { reads: this.#waiting, sentAt: this.#options.clock.now() });
     this.#waiting = [];
   }
 
@@ -88,7 +88,7 @@ export class ReadBarrier implements Reads {
     if (inFlight === undefined) return;
     this.#inFlight.delete(round);
     this.#confirmed.push({ index, reads: inFlight.reads });
-    this.applied();
+    this.onApplied();
     this.flush();
   }
 
@@ -107,12 +107,12 @@ export class ReadBarrier implements Reads {
   }
 
   /** Gives up on all unconfirmed reads, which were meant for a leader that is now lost. */
-  loseAll(): void {
+  dropAll(): void {
     this.failAllRounds();
     this.#lost.push(...this.#waiting.splice(0));
   }
 
-  applied(): void {
+  onApplied(): void {
     const appliedIndex = this.#options.appliedIndex();
     this.#confirmed = this.#confirmed.filter(({ index, reads }) => {
       if (index > appliedIndex) return true;
@@ -137,7 +137,7 @@ export class ReadBarrier implements Reads {
       });
     for (const [round, inFlight] of this.#inFlight) {
       if (retryMs === undefined) inFlight.reads = failExpired(inFlight.reads);
-      else if (now - inFlight.askedAt >= retryMs) this.fail(round);
+      else if (now - inFlight.sentAt >= retryMs) this.fail(round);
       if (inFlight.reads.length === 0) this.#inFlight.delete(round);
     }
     this.#waiting = failExpired(this.#waiting);

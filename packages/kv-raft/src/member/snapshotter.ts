@@ -6,8 +6,8 @@ import type { RaftNode } from '@corral/raft';
 import type { Applier } from './applier.js';
 import type { MemberMetrics } from './member-metrics.js';
 import { NoSpaceError } from '../disk/errors.js';
-import { entryBytes, smallSnapshotBytes, snapshotBytes } from './limits.js';
-import { keptBytesMax } from '../disk/storage.js';
+import { entryOverheadBytes, smallSnapshotBytes, snapshotThresholdBytes } from './limits.js';
+import { catchUpBytesMax } from '../disk/storage.js';
 import type { SnapshotWriter, Storage } from '../disk/storage.js';
 
 export type SnapshotterOptions = {
@@ -36,16 +36,17 @@ const chunkBytes = 128 * 1024;
  * one. A large state is not rewritten after every small change, or the store would slow down as it
  * grows.
  */
-export function isDue(
+export function isSnapshotDue(
   { entries, bytes, lastBytes }: { entries: number; bytes: number; lastBytes: number },
   snapshotCount: number,
 ): boolean {
   // The log is kept in memory and read at every start, so large values may fill it up to half the
   // size of the state.
-  if (bytes > Math.max(snapshotBytes, lastBytes / 2)) return true;
+  if (bytes > Math.max(snapshotThresholdBytes, lastBytes / 2)) return true;
   // Many small entries may fill it up to the full size, because a snapshot of many keys costs more
   // than one with the same bytes in few keys.
-  if (bytes + entries * entryBytes > Math.max(snapshotBytes, lastBytes)) return true;
+  if (bytes + entries * entryOverheadBytes > Math.max(snapshotThresholdBytes, lastBytes))
+    return true;
   return entries > snapshotCount && (lastBytes <= smallSnapshotBytes || bytes > lastBytes / 2);
 }
 
@@ -72,7 +73,7 @@ export class Snapshotter {
   }
 
   /** Called when a snapshot from the leader has been installed. */
-  installed(index: number, bytes: number): void {
+  onInstalled(index: number, bytes: number): void {
     this.#lastIndex = index;
     this.#lastBytes = bytes;
   }
@@ -84,7 +85,7 @@ export class Snapshotter {
     const baseIndex = Math.max(this.#lastIndex, this.#failedIndex);
     const bytes = applier.appliedBytes - this.#appliedBytesAtLastAttempt;
     const entries = applier.appliedIndex - baseIndex;
-    if (!isDue({ entries, bytes, lastBytes: this.#lastBytes }, snapshotCount)) return;
+    if (!isSnapshotDue({ entries, bytes, lastBytes: this.#lastBytes }, snapshotCount)) return;
     this.#appliedBytesAtLastAttempt = applier.appliedBytes;
     this.#running = this.#takeSnapshot()
       .catch((error: unknown) => this.#onError(error))
@@ -135,7 +136,7 @@ export class Snapshotter {
     await storage.commitSnapshot(meta);
     this.#lastIndex = meta.index;
     this.#lastBytes = bytes;
-    core.compact(meta, core.tailStart(meta.index, keptEntries, keptBytesMax));
+    core.compact(meta, core.tailStart(meta.index, keptEntries, catchUpBytesMax));
     logger.info('saved snapshot', { index: meta.index, term: meta.term });
   }
 

@@ -8,8 +8,8 @@ import { clusterPrefix, keysPrefix } from './backend.js';
 import { LongCommand } from './machine.js';
 import type { Machine } from './machine.js';
 import { Members } from './members.js';
-import { historyMax as usualHistoryMax } from '../config/limits.js';
-import { decodeRequest, isRequest } from '../disk/request-codec.js';
+import { defaultWatchHistory as usualHistoryMax } from '../config/limits.js';
+import { decodeRequest, isValidRequest } from '../disk/request-codec.js';
 
 /** Removing this many nodes takes a few milliseconds. */
 const expiriesPerStep = 1_000;
@@ -46,7 +46,7 @@ export class V2Machine implements Machine {
   }
 
   accepts(data: Uint8Array): boolean {
-    return isRequest(data);
+    return isValidRequest(data);
   }
 
   /** Barriers and expiries have no result. */

@@ -16,7 +16,7 @@ import { FrameError } from './frame.js';
 /** The numbers are part of the wire format. */
 export const frameType = {
   hello: 1,
-  helloAnswer: 2,
+  helloResponse: 2,
   ping: 3,
   voteRequest: 10,
   voteReply: 11,
@@ -56,7 +56,7 @@ export type Hello = {
   readonly snapshot?: { readonly term: number; readonly meta: SnapshotMeta };
 };
 
-export type HelloAnswer =
+export type HelloResponse =
   /** `wallTime` is the responder's clock, in epoch milliseconds. */
   | {
       readonly ok: true;
@@ -85,18 +85,18 @@ export type HelloRejectionReason =
   | 'simultaneous';
 
 /** Builds the `level` field of a handshake. A v2-only member omits it, as older releases do. */
-export function toldLevel(level: number): { readonly level?: number } {
+export function encodeLevel(level: number): { readonly level?: number } {
   return level > entryLevel.v2 ? { level } : {};
 }
 
 /** Reads the entry level from a hello or its response. */
-export function levelIn({ level }: { readonly level?: unknown }): number {
+export function decodeLevel({ level }: { readonly level?: unknown }): number {
   return typeof level === 'number' ? level : entryLevel.v2;
 }
 
 const empty = new Uint8Array(0);
 
-export function encodeJson(type: number, value: Hello | HelloAnswer): Encoded {
+export function encodeJson(type: number, value: Hello | HelloResponse): Encoded {
   return { type, parts: [Buffer.from(JSON.stringify(value))] };
 }
 
@@ -121,10 +121,10 @@ function isIdList(ids: unknown): boolean {
   return Array.isArray(ids) && ids.every((id) => typeof id === 'string');
 }
 
-export function decodeHelloAnswer(payload: Buffer): HelloAnswer {
-  const response = parseJson(payload) as Partial<HelloAnswer>;
+export function decodeHelloResponse(payload: Buffer): HelloResponse {
+  const response = parseJson(payload) as Partial<HelloResponse>;
   if (typeof response.ok !== 'boolean') throw malformed('handshake response');
-  return response as HelloAnswer;
+  return response as HelloResponse;
 }
 
 /** Encodes a Raft message. Snapshots are sent on separate connections. */

@@ -7,7 +7,7 @@ import { extendCrc } from '../disk/checksum.js';
 
 export class FrameError extends CodedError<'E_PEER_FRAME'> {}
 
-export const frameHeadBytes = 9;
+export const frameHeaderBytes = 9;
 /** Enough for an append with the largest client request, plus headroom. */
 const frameBytesMax = 64 * 1024 * 1024;
 
@@ -15,8 +15,8 @@ const frameBytesMax = 64 * 1024 * 1024;
 export const magic = Buffer.from([0x00, 0x43, 0x52, 0x4c]);
 
 /** Builds the header of a frame whose payload is `parts`. The parts follow it on the wire unchanged. */
-export function frameHead(type: number, parts: readonly Uint8Array[]): Buffer {
-  const header = Buffer.allocUnsafe(frameHeadBytes);
+export function encodeFrameHeader(type: number, parts: readonly Uint8Array[]): Buffer {
+  const header = Buffer.allocUnsafe(frameHeaderBytes);
   header.writeUInt8(type, 8);
   let length = 1;
   let crc = crc32(header.subarray(8, 9));
@@ -34,15 +34,15 @@ export class FrameReader {
   readonly #onFrame: (type: number, payload: Buffer) => void;
   #chunks: Buffer[] = [];
   #bufferedBytes = 0;
-  #neededBytes = frameHeadBytes;
+  #neededBytes = frameHeaderBytes;
 
   constructor(onFrame: (type: number, payload: Buffer) => void) {
     this.#onFrame = onFrame;
   }
 
   /** Whether a frame's header has arrived, but not all of its payload. */
-  get isWithin(): boolean {
-    return this.#neededBytes > frameHeadBytes;
+  get hasPartialFrame(): boolean {
+    return this.#neededBytes > frameHeaderBytes;
   }
 
   /** Throws `FrameError` on an invalid frame. */
@@ -52,23 +52,23 @@ export class FrameReader {
     if (this.#bufferedBytes < this.#neededBytes) return;
     let buffer =
       this.#chunks.length === 1 ? chunk : Buffer.concat(this.#chunks, this.#bufferedBytes);
-    this.#neededBytes = frameHeadBytes;
+    this.#neededBytes = frameHeaderBytes;
     while (buffer.length >= this.#neededBytes) {
       const length = buffer.readUInt32BE(0);
       if (length < 1 || length > frameBytesMax) {
         throw new FrameError('E_PEER_FRAME', `a frame of ${length} bytes is not allowed`);
       }
-      const end = frameHeadBytes - 1 + length;
+      const end = frameHeaderBytes - 1 + length;
       if (buffer.length < end) {
         this.#neededBytes = end;
         break;
       }
-      const body = buffer.subarray(frameHeadBytes - 1, end);
+      const body = buffer.subarray(frameHeaderBytes - 1, end);
       if (crc32(body) !== buffer.readUInt32BE(4)) {
         throw new FrameError('E_PEER_FRAME', 'a frame is damaged: its checksum does not match');
       }
       buffer = buffer.subarray(end);
-      this.#neededBytes = frameHeadBytes;
+      this.#neededBytes = frameHeaderBytes;
       this.#onFrame(body[0] ?? 0, body.subarray(1));
     }
     this.#chunks = buffer.length === 0 ? [] : [buffer];

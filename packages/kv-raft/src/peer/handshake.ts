@@ -3,11 +3,11 @@
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
 import { connect as tlsConnect } from 'node:tls';
-import { serverIdentity, systemErrorCode, unbracketed } from '@corral/kit';
-import type { Clock, Dialling } from '@corral/kit';
-import { decodeHelloAnswer, encodeJson, frameType, levelIn } from './codec.js';
-import type { Hello, HelloAnswer } from './codec.js';
-import { FrameReader, frameHead, magic } from './frame.js';
+import { serverIdentityOptions, systemErrorCode, unbracketHost } from '@corral/kit';
+import type { Clock, DialOptions } from '@corral/kit';
+import { decodeHelloResponse, encodeJson, frameType, decodeLevel } from './codec.js';
+import type { Hello, HelloResponse } from './codec.js';
+import { FrameReader, encodeFrameHeader, magic } from './frame.js';
 
 export type DialResult =
   | {
@@ -21,11 +21,11 @@ export type DialResult =
       /** The peer reports that this member has started before. */
       readonly hasStarted: boolean;
       /** The ID of the dial that the peer abandoned in favor of this one. */
-      readonly gaveUp: number | undefined;
+      readonly abandonedDial: number | undefined;
     }
   /** The peer's entry level is too low for this cluster. */
   | { readonly kind: 'behind' }
-  | { readonly kind: 'refused-by-peer'; readonly answer: HelloAnswer & { readonly ok: false } }
+  | { readonly kind: 'refused-by-peer'; readonly response: HelloResponse & { readonly ok: false } }
   /** The connection was refused: the process has exited or has not started yet. */
   | { readonly kind: 'nobody' }
   /**
@@ -36,14 +36,14 @@ export type DialResult =
       readonly kind: 'failed';
       readonly reason: string;
       /** The peer reset or closed the connection before it responded. */
-      readonly beforeHello: boolean;
+      readonly closedByPeer: boolean;
     };
 
 /**
  * The same as etcd's timeout, because peers can be far apart. (etcd 3.4, rafthttp/transport.go,
  * ConnReadTimeout)
  */
-export const answerTimeoutMs = 5_000;
+export const handshakeTimeoutMs = 5_000;
 /** The dial timeout is this plus one election timeout. (etcd 3.4, etcdserver/config.go, peerDialTimeout) */
 const dialExtraMs = 1_000;
 const helloBytesMax = 64 * 1024;
@@ -54,14 +54,14 @@ export function dialPeer(options: {
   /** Called when the hello is sent, because this member may learn more about the peer while it connects. */
   readonly hello: () => Hello;
   readonly clock: Clock;
-  readonly dialling: Dialling;
+  readonly dialOptions: DialOptions;
   readonly electionTimeoutMs: number;
   /** The lowest entry level that the peer must support. */
   readonly levelMin: number;
   readonly onSocket: (socket: Socket) => void;
 }): Promise<DialResult> {
   return new Promise((resolve) => {
-    const { socket, upEvent } = openSocket(options.url, options.dialling);
+    const { socket, upEvent } = openSocket(options.url, options.dialOptions);
     options.onSocket(socket);
     let settled = false;
     let helloSentAt = Infinity;
@@ -72,27 +72,27 @@ export function dialPeer(options: {
       settled = true;
       timer.cancel();
       socket.removeAllListeners();
-      if (result.kind !== 'up') discard(socket);
+      if (result.kind !== 'up') discardSocket(socket);
       resolve(result);
     };
     socket.on(upEvent, () => {
       timer.cancel();
-      timer = options.clock.setTimer(answerTimeoutMs, () =>
+      timer = options.clock.setTimer(handshakeTimeoutMs, () =>
         settle(dialFailure('no response to the handshake')),
       );
       helloSentAt = options.clock.wallTime();
       const { type, parts } = encodeJson(frameType.hello, options.hello());
-      socket.write(Buffer.concat([magic, frameHead(type, parts), ...parts]));
+      socket.write(Buffer.concat([magic, encodeFrameHeader(type, parts), ...parts]));
     });
     socket.on('error', (error) => {
       const isRefused = systemErrorCode(error) === 'ECONNREFUSED';
       const isReset = systemErrorCode(error) === 'ECONNRESET';
       settle(
-        isRefused ? { kind: 'nobody' } : { ...dialFailure(error.message), beforeHello: isReset },
+        isRefused ? { kind: 'nobody' } : { ...dialFailure(error.message), closedByPeer: isReset },
       );
     });
     socket.on('close', () =>
-      settle({ ...dialFailure('closed before the handshake'), beforeHello: true }),
+      settle({ ...dialFailure('closed before the handshake'), closedByPeer: true }),
     );
     readHelloResponse(socket, options.levelMin, settle, (wallTime) => {
       return Math.max(0, helloSentAt - wallTime, wallTime - options.clock.wallTime());
@@ -102,17 +102,17 @@ export function dialPeer(options: {
 
 function openSocket(
   url: string,
-  { dialMap, secureContext, takesAnyCertificate }: Dialling,
+  { dialMap, secureContext, takesAnyCertificate }: DialOptions,
 ): { readonly socket: Socket; readonly upEvent: 'connect' | 'secureConnect' } {
   const { protocol, hostname, port } = new URL(url);
-  const name = unbracketed(hostname);
+  const name = unbracketHost(hostname);
   const secure = protocol === 'https:';
   const target = { host: dialMap(name), port: Number(port === '' ? (secure ? 443 : 80) : port) };
   if (!secure) return { socket: connect({ ...target, noDelay: true }), upEvent: 'connect' };
   const socket = tlsConnect({
     ...target,
     ...(secureContext === undefined ? {} : { secureContext: secureContext() }),
-    ...serverIdentity(name, takesAnyCertificate),
+    ...serverIdentityOptions(name, takesAnyCertificate),
   });
   socket.setNoDelay(true);
   return { socket, upEvent: 'secureConnect' };
@@ -129,17 +129,17 @@ function readHelloResponse(
     socket,
     Buffer.alloc(0),
     (type, payload, rest) => {
-      if (type !== frameType.helloAnswer) {
+      if (type !== frameType.helloResponse) {
         settle(dialFailure('unexpected response to the handshake'));
         return;
       }
-      const response = decodeHelloAnswer(payload);
+      const response = decodeHelloResponse(payload);
       if (!response.ok) {
-        settle({ kind: 'refused-by-peer', answer: response });
+        settle({ kind: 'refused-by-peer', response });
         return;
       }
       const { wallTime } = response;
-      const level = levelIn(response);
+      const level = decodeLevel(response);
       if (level < levelMin) {
         settle({ kind: 'behind' });
         return;
@@ -147,15 +147,7 @@ function readHelloResponse(
       const clockDifferenceMs = typeof wallTime === 'number' ? measureClockDifference(wallTime) : 0;
       const hasStarted = response.hasStarted === true;
       const { gaveUp: abandonedDial } = response;
-      settle({
-        kind: 'up',
-        socket,
-        rest,
-        clockDifferenceMs,
-        level,
-        hasStarted,
-        gaveUp: abandonedDial,
-      });
+      settle({ kind: 'up', socket, rest, clockDifferenceMs, level, hasStarted, abandonedDial });
     },
     () => settle(dialFailure('the handshake response is damaged')),
   );
@@ -196,11 +188,11 @@ export function readFirstFrame(
 }
 
 /** Destroys a socket that is no longer needed, and ignores any later errors on it. */
-export function discard(socket: Socket): void {
+export function discardSocket(socket: Socket): void {
   socket.on('error', () => undefined);
   socket.destroy();
 }
 
 function dialFailure(reason: string): DialResult & { readonly kind: 'failed' } {
-  return { kind: 'failed', reason, beforeHello: false };
+  return { kind: 'failed', reason, closedByPeer: false };
 }

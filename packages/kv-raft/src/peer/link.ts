@@ -5,8 +5,8 @@ import { errorMessage } from '@corral/kit';
 import type { Clock, Timer } from '@corral/kit';
 import type { Encoded } from './codec.js';
 import { frameType } from './codec.js';
-import { FrameReader, frameHead } from './frame.js';
-import { answerTimeoutMs, discard } from './handshake.js';
+import { FrameReader, encodeFrameHeader } from './frame.js';
+import { handshakeTimeoutMs, discardSocket } from './handshake.js';
 import type { PeerMetrics } from './peer-metrics.js';
 
 export type LinkOptions = {
@@ -19,14 +19,14 @@ export type LinkOptions = {
   readonly metrics?: PeerMetrics | undefined;
   readonly onFrame: (type: number, payload: Buffer) => void;
   /** Called when only part of a frame has arrived. */
-  readonly onPart: () => void;
+  readonly onPartialFrame: () => void;
   /** Called once. */
-  readonly onClose: (info: LinkEnd) => void;
+  readonly onClose: (info: LinkCloseInfo) => void;
 };
 
-export type LinkEnd = {
+export type LinkCloseInfo = {
   /** True if the peer reset or closed the connection, and false if this side did. */
-  readonly ended: boolean;
+  readonly closedByPeer: boolean;
   /** Whether this side closed the link because nothing was received. */
   readonly silent: boolean;
   readonly reason: string;
@@ -66,7 +66,7 @@ export class Link {
     this.#options = options;
     const { socket, clock, silenceMs } = options;
     this.#lastReceivedAt = clock.now();
-    this.#readTimeoutMs = Math.max(silenceMs, answerTimeoutMs);
+    this.#readTimeoutMs = Math.max(silenceMs, handshakeTimeoutMs);
     this.#lastSentAt = clock.now();
     this.#reader = new FrameReader((type, payload) => this.#onFrame(type, payload));
     socket.setNoDelay(true);
@@ -81,7 +81,7 @@ export class Link {
     return this.#closed;
   }
 
-  get heardAt(): number {
+  get lastReceivedAt(): number {
     return this.#lastReceivedAt;
   }
 
@@ -109,12 +109,12 @@ export class Link {
       const droppable = type === frameType.append && queued > queueBytesMax;
       if (droppable || queued > hardQueueBytesMax) {
         this.dropped += 1;
-        metrics?.failed(type);
+        metrics?.recordFailure(type);
         continue;
       }
       this.sentMessages += 1;
       this.#corked.types.push(type);
-      socket.write(frameHead(type, parts));
+      socket.write(encodeFrameHeader(type, parts));
       for (const part of parts) {
         if (part.length === 0) continue;
         this.sentBytes += part.length;
@@ -138,8 +138,8 @@ export class Link {
     this.#corked = undefined;
     socket.uncork();
     const durationMs = clock.now() - since;
-    for (const type of types) metrics?.sent(type, durationMs);
-    metrics?.bytesSent(this.sentBytes - bytesBefore);
+    for (const type of types) metrics?.recordSent(type, durationMs);
+    metrics?.recordBytesSent(this.sentBytes - bytesBefore);
   }
 
   #onData(chunk: Buffer): void {
@@ -147,10 +147,10 @@ export class Link {
     this.#lastReceivedAt = this.#options.clock.now();
     this.#readTimeoutMs = this.#options.silenceMs;
     this.receivedBytes += chunk.length;
-    this.#options.metrics?.bytesReceived(chunk.length);
+    this.#options.metrics?.recordBytesReceived(chunk.length);
     try {
       this.#reader.push(chunk);
-      if (this.#reader.isWithin) this.#options.onPart();
+      if (this.#reader.hasPartialFrame) this.#options.onPartialFrame();
     } catch (error) {
       this.destroy(errorMessage(error));
     }
@@ -181,10 +181,10 @@ export class Link {
     if (this.#closed) return;
     this.#closed = true;
     this.#timer.cancel();
-    discard(this.#options.socket);
+    discardSocket(this.#options.socket);
     const closedByPeer = this.#destroyReason === undefined;
     this.#options.onClose({
-      ended: closedByPeer,
+      closedByPeer,
       silent: this.#timedOut,
       reason: this.#destroyReason ?? reason,
     });

@@ -3,15 +3,15 @@
 // lost connection is taken as proof that the peer's process has exited.
 import type { Socket } from 'node:net';
 import { backoff, errorMessage } from '@corral/kit';
-import type { Clock, Dialling, Logger, Prng, Timer } from '@corral/kit';
+import type { Clock, DialOptions, Logger, Prng, Timer } from '@corral/kit';
 import type { NodeId } from '@corral/raft';
 import type { PeerAddress, PeerDownReason, PeerStats } from './transport.js';
-import type { Encoded, Hello, HelloAnswer } from './codec.js';
-import { toldLevel } from './codec.js';
-import { dialPeer, discard } from './handshake.js';
-import { startWithV3 } from '../disk/entry-level.js';
+import type { Encoded, Hello, HelloResponse } from './codec.js';
+import { encodeLevel } from './codec.js';
+import { dialPeer, discardSocket } from './handshake.js';
+import { v3Requirement } from '../disk/entry-level.js';
 import { Link } from './link.js';
-import type { LinkEnd } from './link.js';
+import type { LinkCloseInfo } from './link.js';
 import type { PeerMetrics } from './peer-metrics.js';
 
 export type PeerConnectionOptions = {
@@ -21,13 +21,13 @@ export type PeerConnectionOptions = {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly prng: Prng;
-  readonly dialling: Dialling;
+  readonly dialOptions: DialOptions;
   readonly electionTimeoutMs: number;
   /** The connection is closed if nothing is received for this long. */
   readonly silenceMs: number;
   readonly metrics?: PeerMetrics | undefined;
   readonly onFrame: (type: number, payload: Buffer) => void;
-  readonly onPart: () => void;
+  readonly onPartialFrame: () => void;
   /** The entry level that this member supports. `levelMin` returns the lowest level that the peer must support. */
   readonly level: number;
   readonly levelMin: () => number;
@@ -93,11 +93,11 @@ export class PeerConnection {
    */
   get isSilent(): boolean {
     const { clock, electionTimeoutMs } = this.#options;
-    return this.#link !== undefined && clock.now() - this.#link.heardAt > electionTimeoutMs;
+    return this.#link !== undefined && clock.now() - this.#link.lastReceivedAt > electionTimeoutMs;
   }
 
   /** Without any URL, this side cannot dial, but the peer can still connect. */
-  set({ peerUrls: urls, hasStarted = false }: Omit<PeerAddress, 'id'>): void {
+  setAddress({ peerUrls: urls, hasStarted = false }: Omit<PeerAddress, 'id'>): void {
     const previousUrls = this.#urls;
     this.#urls = urls;
     this.#hasStarted = hasStarted;
@@ -106,22 +106,22 @@ export class PeerConnection {
 
   send(frames: readonly Encoded[]): void {
     if (this.#link !== undefined) this.#link.send(frames);
-    else for (const { type } of frames) this.#options.metrics?.failed(type);
+    else for (const { type } of frames) this.#options.metrics?.recordFailure(type);
   }
 
   /** Responds to a hello from the peer. If the hello is accepted, the socket becomes the link. */
-  offer(
+  handleIncoming(
     socket: Socket,
     {
       rest,
       level,
       dial,
     }: { readonly rest: Buffer; readonly level: number; readonly dial: number | undefined },
-    respond: (respond: HelloAnswer) => void,
+    respond: (respond: HelloResponse) => void,
   ): void {
     const { id, self } = this.#options;
     if (this.#closed) {
-      discard(socket);
+      discardSocket(socket);
       return;
     }
     const keepsLocalDial =
@@ -151,7 +151,7 @@ export class PeerConnection {
   }
 
   /** Closes the connection if the peer's entry level is below the current `levelMin`. */
-  endIfBehind(): void {
+  closeIfOutdated(): void {
     if (this.#linkLevel < this.#options.levelMin())
       this.#link?.destroy('the peer runs an older version');
   }
@@ -177,7 +177,7 @@ export class PeerConnection {
 
   #handshakeFields(): Pick<Hello, 'level' | 'hasStarted'> {
     return {
-      ...toldLevel(this.#options.level),
+      ...encodeLevel(this.#options.level),
       ...(this.#hasStarted ? { hasStarted: true } : {}),
     };
   }
@@ -199,7 +199,7 @@ export class PeerConnection {
       self: from,
       clusterId,
       clock,
-      dialling: dialOptions,
+      dialOptions,
       electionTimeoutMs,
       prng,
     } = this.#options;
@@ -220,54 +220,48 @@ export class PeerConnection {
       dialSocket = socket;
       this.#dialingSocket = socket;
     };
-    void dialPeer({
-      url,
-      hello,
-      clock,
-      dialling: dialOptions,
-      electionTimeoutMs,
-      levelMin,
-      onSocket,
-    }).then((result) => {
-      if (this.#dialingSocket !== dialSocket) {
-        if (result.kind === 'up') discard(result.socket);
-        return;
-      }
-      this.#dialingSocket = undefined;
-      if (result.kind === 'up') {
-        this.#warnOnClockDifference(result.clockDifferenceMs);
-        if (result.hasStarted) this.#options.onStartedBefore();
-        this.#peerAbandonedDial = result.gaveUp;
-        this.#adopt(result.socket, result.rest, result.level);
-        return;
-      }
-      if (result.kind === 'behind') {
-        this.#onOutdatedPeer();
-        return;
-      }
-      this.#nextUrlIndex += 1;
-      this.#failures += 1;
-      const hasExited = result.kind === 'nobody' && this.#closedByPeer;
-      // An exiting process may still accept connections briefly, so a closed dial proves nothing
-      // either way.
-      const mayBeExiting = this.#closedByPeer && result.kind === 'failed' && result.beforeHello;
-      if (!mayBeExiting) this.#closedByPeer = false;
-      if (hasExited) this.#options.onDown('refused');
-      // The silent peer's process has exited or has been replaced.
-      const isPeerGone =
-        result.kind === 'nobody' || (result.kind === 'failed' && result.beforeHello);
-      if (this.#wentSilent && isPeerGone) {
-        this.#wentSilent = false;
-        this.#options.onDown('lost');
-      }
-      if (result.kind === 'refused-by-peer') this.#onRejection(result.answer);
-      if (result.kind === 'failed') this.#onFailure(url, result.reason);
-      // If the peer was exiting, its listener is closed by now, so an immediate dial will tell.
-      if (mayBeExiting && !this.#hasRedialedImmediately) {
-        this.#hasRedialedImmediately = true;
-        this.#dial();
-      } else this.#dialLater();
-    });
+    void dialPeer({ url, hello, clock, dialOptions, electionTimeoutMs, levelMin, onSocket }).then(
+      (result) => {
+        if (this.#dialingSocket !== dialSocket) {
+          if (result.kind === 'up') discardSocket(result.socket);
+          return;
+        }
+        this.#dialingSocket = undefined;
+        if (result.kind === 'up') {
+          this.#warnOnClockDifference(result.clockDifferenceMs);
+          if (result.hasStarted) this.#options.onStartedBefore();
+          this.#peerAbandonedDial = result.abandonedDial;
+          this.#adopt(result.socket, result.rest, result.level);
+          return;
+        }
+        if (result.kind === 'behind') {
+          this.#onOutdatedPeer();
+          return;
+        }
+        this.#nextUrlIndex += 1;
+        this.#failures += 1;
+        const hasExited = result.kind === 'nobody' && this.#closedByPeer;
+        // An exiting process may still accept connections briefly, so a closed dial proves nothing
+        // either way.
+        const mayBeExiting = this.#closedByPeer && result.kind === 'failed' && result.closedByPeer;
+        if (!mayBeExiting) this.#closedByPeer = false;
+        if (hasExited) this.#options.onDown('refused');
+        // The silent peer's process has exited or has been replaced.
+        const isPeerGone =
+          result.kind === 'nobody' || (result.kind === 'failed' && result.closedByPeer);
+        if (this.#wentSilent && isPeerGone) {
+          this.#wentSilent = false;
+          this.#options.onDown('lost');
+        }
+        if (result.kind === 'refused-by-peer') this.#onRejection(result.response);
+        if (result.kind === 'failed') this.#onFailure(url, result.reason);
+        // If the peer was exiting, its listener is closed by now, so an immediate dial will tell.
+        if (mayBeExiting && !this.#hasRedialedImmediately) {
+          this.#hasRedialedImmediately = true;
+          this.#dial();
+        } else this.#dialLater();
+      },
+    );
   }
 
   /**
@@ -285,7 +279,7 @@ export class PeerConnection {
 
   #onOutdatedPeer(): void {
     const { id, logger } = this.#options;
-    const reason = `it needs ${startWithV3}`;
+    const reason = `it needs ${v3Requirement}`;
     if (this.#lastLoggedReason !== reason) {
       logger.warn('a peer runs a version that is too old for this cluster', { peer: id, reason });
     }
@@ -302,7 +296,7 @@ export class PeerConnection {
     });
   }
 
-  #onRejection(response: HelloAnswer & { readonly ok: false }): void {
+  #onRejection(response: HelloResponse & { readonly ok: false }): void {
     const { id, logger, onRemoved } = this.#options;
     if (response.reason === 'simultaneous') return;
     if (response.reason === 'removed') onRemoved();
@@ -320,7 +314,7 @@ export class PeerConnection {
   }
 
   #adopt(socket: Socket, rest: Buffer, level: number): void {
-    const { clock, electionTimeoutMs, silenceMs, metrics, onFrame, onPart, onUp, logger } =
+    const { clock, electionTimeoutMs, silenceMs, metrics, onFrame, onPartialFrame, onUp, logger } =
       this.#options;
     const link: Link = new Link({
       socket,
@@ -338,8 +332,8 @@ export class PeerConnection {
           link.destroy(errorMessage(error));
         }
       },
-      onPart: () => {
-        if (this.#link === link) onPart();
+      onPartialFrame: () => {
+        if (this.#link === link) onPartialFrame();
       },
       onClose: (info) => this.#onLinkClosed(link, info),
     });
@@ -353,14 +347,14 @@ export class PeerConnection {
     link.start(rest);
   }
 
-  #onLinkClosed(link: Link, info: LinkEnd): void {
+  #onLinkClosed(link: Link, info: LinkCloseInfo): void {
     if (this.#link !== link) return;
     this.#recordClosedLink(link);
     this.#link = undefined;
     if (this.#closed) return;
     const { logger, clock, onDown } = this.#options;
     logger.debug('connection to a peer closed', { reason: info.reason });
-    this.#closedByPeer = info.ended;
+    this.#closedByPeer = info.closedByPeer;
     this.#wentSilent = info.silent;
     this.#hasRedialedImmediately = false;
     onDown(info.silent ? 'silent' : 'lost');

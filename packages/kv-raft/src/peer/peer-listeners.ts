@@ -41,7 +41,7 @@ function createSecureServer(tls: TlsFiles | undefined): Server {
 }
 
 /** Returns the address that a listener is bound to, including a port that the system chose. */
-export function addressOf(server: Server): ListenAddress {
+export function boundAddress(server: Server): ListenAddress {
   const { address, port } = server.address() as AddressInfo;
   return { host: address, port, secure: 'setSecureContext' in server };
 }

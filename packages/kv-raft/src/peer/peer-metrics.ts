@@ -1,6 +1,6 @@
 // Metrics for the traffic with one peer, labeled with etcd's message type names. (etcd 2.3
 // documentation, metrics.md, rafthttp)
-import type { Counter, Durations } from '@corral/kit';
+import type { Counter, DurationHistogram } from '@corral/kit';
 import type { NodeId } from '@corral/raft';
 import { frameType } from './codec.js';
 
@@ -23,7 +23,7 @@ const messageTypes: ReadonlyMap<number, string> = new Map([
 
 /** The traffic metrics that all peers share. */
 export type TrafficMetrics = {
-  readonly messagesSent: Durations;
+  readonly messagesSent: DurationHistogram;
   readonly messagesFailed: Counter;
   readonly peerFailures: Counter;
   readonly peerBytesSent: Counter;
@@ -48,21 +48,21 @@ export class PeerMetrics {
    * `durationMs` is the time until the operating system accepted the message. For a snapshot, it is
    * the time until the peer had it on disk.
    */
-  sent(type: number, durationMs: number): void {
+  recordSent(type: number, durationMs: number): void {
     if (this.#isMember()) this.#metrics.messagesSent.add(durationMs, this.#getLabels(type));
   }
 
-  failed(type: number): void {
+  recordFailure(type: number): void {
     if (!this.#isMember()) return;
     this.#metrics.messagesFailed.add(this.#getLabels(type));
     this.#metrics.peerFailures.add(`To="${this.#id}"`);
   }
 
-  bytesSent(bytes: number): void {
+  recordBytesSent(bytes: number): void {
     if (this.#isMember()) this.#metrics.peerBytesSent.add(`To="${this.#id}"`, bytes);
   }
 
-  bytesReceived(bytes: number): void {
+  recordBytesReceived(bytes: number): void {
     if (this.#isMember()) this.#metrics.peerBytesReceived.add(`From="${this.#id}"`, bytes);
   }
 

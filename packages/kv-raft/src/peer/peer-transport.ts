@@ -6,15 +6,15 @@ import type { RequestListener, Server as HttpServer } from 'node:http';
 import type { Server, Socket } from 'node:net';
 import { TLSSocket, checkServerIdentity } from 'node:tls';
 import type { PeerCertificate } from 'node:tls';
-import { Connections, unbracketed } from '@corral/kit';
-import type { Clock, Dialling, Logger, Prng } from '@corral/kit';
+import { ConnectionTracker, unbracketHost } from '@corral/kit';
+import type { Clock, DialOptions, Logger, Prng } from '@corral/kit';
 import type { Message, NodeId } from '@corral/raft';
 import type { Identity } from '../disk/storage.js';
 import type {
   HostMessage,
   PeerAddress,
   PeerStats,
-  SnapshotBytes,
+  SnapshotFiles,
   Transport,
   TransportEvents,
 } from './transport.js';
@@ -24,17 +24,17 @@ import {
   decodeMessage,
   encodeHostMessage,
   encodeJson,
-  levelIn,
-  toldLevel,
+  decodeLevel,
+  encodeLevel,
   encodeMessage,
   frameType,
 } from './codec.js';
-import type { Encoded, Hello, HelloAnswer } from './codec.js';
-import { frameHead, magic } from './frame.js';
-import { discard, readFirstFrame } from './handshake.js';
-import { entryLevel, startWithV3 } from '../disk/entry-level.js';
+import type { Encoded, Hello, HelloResponse } from './codec.js';
+import { encodeFrameHeader, magic } from './frame.js';
+import { discardSocket, readFirstFrame } from './handshake.js';
+import { entryLevel, v3Requirement } from '../disk/entry-level.js';
 import { PeerConnection } from './peer-connection.js';
-import { addressOf } from './peer-listeners.js';
+import { boundAddress } from './peer-listeners.js';
 import { PeerMetrics } from './peer-metrics.js';
 import type { TrafficMetrics } from './peer-metrics.js';
 import { receiveSnapshot, sendSnapshot } from './snapshot-stream.js';
@@ -59,11 +59,11 @@ export type PeerTransportOptions = {
   readonly servers: readonly Server[];
   readonly httpHandler: RequestListener;
   readonly events: TransportEvents;
-  readonly snapshots: SnapshotBytes;
+  readonly snapshots: SnapshotFiles;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly prng: Prng;
-  readonly dialling: Dialling;
+  readonly dialOptions: DialOptions;
   readonly electionTimeoutMs: number;
   /** A connection is closed if nothing is received for this long. Defaults to the election timeout. */
   readonly silenceMs?: number | undefined;
@@ -76,7 +76,7 @@ export class PeerTransport implements Transport {
   readonly #options: PeerTransportOptions;
   readonly #http: HttpServer;
   readonly #peers = new Map<NodeId, PeerConnection>();
-  readonly #connections = new Connections({ most: connectionsMax, mostPerAddress: 0 });
+  readonly #connections = new ConnectionTracker({ most: connectionsMax, mostPerAddress: 0 });
   readonly #snapshotTransfers = new Map<NodeId, AbortController>();
   #addresses = new Map<NodeId, readonly string[]>();
   #removed: ReadonlySet<NodeId> = new Set();
@@ -97,7 +97,7 @@ export class PeerTransport implements Transport {
       // Track sockets from before the TLS handshake, so that they count toward the limit and close
       // with the transport.
       server.on('connection', (socket: Socket) => this.#connections.add(socket));
-      if (!addressOf(server).secure) {
+      if (!boundAddress(server).secure) {
         server.on('connection', (socket) => this.#onConnection(socket));
         continue;
       }
@@ -134,7 +134,7 @@ export class PeerTransport implements Transport {
       connection.close();
       this.#peers.delete(id);
     }
-    for (const peer of peers) this.#getOrCreatePeer(peer.id).set(peer);
+    for (const peer of peers) this.#getOrCreatePeer(peer.id).setAddress(peer);
   }
 
   setRemoved(ids: ReadonlySet<NodeId>): void {
@@ -143,7 +143,7 @@ export class PeerTransport implements Transport {
 
   requireLevel(level: number): void {
     this.#levelMin = level;
-    for (const peer of this.#peers.values()) peer.endIfBehind();
+    for (const peer of this.#peers.values()) peer.closeIfOutdated();
   }
 
   connected(node: NodeId): boolean {
@@ -174,16 +174,8 @@ export class PeerTransport implements Transport {
   #getOrCreatePeer(id: NodeId): PeerConnection {
     const existing = this.#peers.get(id);
     if (existing !== undefined) return existing;
-    const {
-      identity,
-      clock,
-      logger,
-      prng,
-      dialling: dialOptions,
-      electionTimeoutMs,
-      events,
-      level,
-    } = this.#options;
+    const { identity, clock, logger, prng, dialOptions, electionTimeoutMs, events, level } =
+      this.#options;
     const { silenceMs = electionTimeoutMs } = this.#options;
     const peer: PeerConnection = new PeerConnection({
       id,
@@ -192,12 +184,12 @@ export class PeerTransport implements Transport {
       clock,
       logger: logger.child({ peer: id }),
       prng,
-      dialling: dialOptions,
+      dialOptions,
       electionTimeoutMs,
       silenceMs,
       metrics: this.#createMetrics(id),
       onFrame: (type, payload) => this.#onFrame(id, type, payload),
-      onPart: () => events.onPart(id),
+      onPartialFrame: () => events.onPart(id),
       level,
       levelMin: () => this.#levelMin,
       onStartedBefore: () => events.onStartedBefore(),
@@ -236,12 +228,12 @@ export class PeerTransport implements Transport {
   /** Distinguishes the peer protocol from HTTP by the first byte. */
   #onConnection(socket: Socket): void {
     if (this.#closed) {
-      discard(socket);
+      discardSocket(socket);
       return;
     }
-    const onError = (): void => discard(socket);
+    const onError = (): void => discardSocket(socket);
     socket.once('error', onError);
-    const timer = this.#options.clock.setTimer(firstByteTimeoutMs, () => discard(socket));
+    const timer = this.#options.clock.setTimer(firstByteTimeoutMs, () => discardSocket(socket));
     socket.once('close', () => timer.cancel());
     socket.once('data', (chunk: Buffer) => {
       if (chunk[0] === magic[0]) {
@@ -256,11 +248,11 @@ export class PeerTransport implements Transport {
   }
 
   #onPeerProtocol(socket: Socket, initialBytes: Buffer): void {
-    const timer = this.#options.clock.setTimer(helloTimeoutMs, () => discard(socket));
+    const timer = this.#options.clock.setTimer(helloTimeoutMs, () => discardSocket(socket));
     socket.once('close', () => timer.cancel());
     const reject = (): void => {
       timer.cancel();
-      discard(socket);
+      discardSocket(socket);
     };
     if (initialBytes.length < magic.length) {
       // TCP may split the magic bytes across chunks.
@@ -288,9 +280,9 @@ export class PeerTransport implements Transport {
   }
 
   #onHello(socket: Socket, hello: Hello, rest: Buffer): void {
-    const respond = (response: HelloAnswer): void => {
-      const { type, parts } = encodeJson(frameType.helloAnswer, response);
-      const bytes = Buffer.concat([frameHead(type, parts), ...parts]);
+    const respond = (response: HelloResponse): void => {
+      const { type, parts } = encodeJson(frameType.helloResponse, response);
+      const bytes = Buffer.concat([encodeFrameHeader(type, parts), ...parts]);
       if (response.ok) {
         socket.write(bytes);
         return;
@@ -309,14 +301,14 @@ export class PeerTransport implements Transport {
     this.#connections.keep(socket);
     if (hello.hasStarted === true) this.#options.events.onStartedBefore();
     if (hello.snapshot === undefined) {
-      this.#getOrCreatePeer(hello.from).offer(
+      this.#getOrCreatePeer(hello.from).handleIncoming(
         socket,
-        { rest, level: levelIn(hello), dial: hello.dial },
+        { rest, level: decodeLevel(hello), dial: hello.dial },
         respond,
       );
       return;
     }
-    respond({ ok: true, ...toldLevel(this.#options.level) });
+    respond({ ok: true, ...encodeLevel(this.#options.level) });
     const { snapshots, events, identity, logger } = this.#options;
     const { term, meta } = hello.snapshot;
     const { from } = hello;
@@ -326,12 +318,12 @@ export class PeerTransport implements Transport {
     });
   }
 
-  #validateHello(hello: Hello): (HelloAnswer & { readonly ok: false }) | undefined {
+  #validateHello(hello: Hello): (HelloResponse & { readonly ok: false }) | undefined {
     const { clusterId, memberId } = this.#options.identity;
     const reject = (
-      reason: (HelloAnswer & { readonly ok: false })['reason'],
+      reason: (HelloResponse & { readonly ok: false })['reason'],
       message: string,
-    ): HelloAnswer & { readonly ok: false } => ({ ok: false, reason, message });
+    ): HelloResponse & { readonly ok: false } => ({ ok: false, reason, message });
     const { protocol } = hello as { readonly protocol: number };
     if (protocol !== 1) return reject('protocol', `protocol version ${protocol} is not supported`);
     if (hello.clusterId !== clusterId) {
@@ -347,8 +339,8 @@ export class PeerTransport implements Transport {
     if (this.#removed.has(hello.from)) {
       return reject('removed', `member ${hello.from} was removed from the cluster`);
     }
-    if (levelIn(hello) < this.#levelMin) {
-      const message = `this cluster contains v3 data: start member ${hello.from} with ${startWithV3}`;
+    if (decodeLevel(hello) < this.#levelMin) {
+      const message = `this cluster contains v3 data: start member ${hello.from} with ${v3Requirement}`;
       return reject('protocol', message);
     }
     if (this.#isUnknownPeer(hello.from) && !this.#peers.has(hello.from)) {
@@ -369,7 +361,7 @@ export class PeerTransport implements Transport {
   #validateCertificate(
     { from }: Hello,
     socket: Socket,
-  ): (HelloAnswer & { readonly ok: false }) | undefined {
+  ): (HelloResponse & { readonly ok: false }) | undefined {
     // Client certificates are not required without -peer-client-cert-auth.
     if (!(socket instanceof TLSSocket) || !socket.authorized) return undefined;
     // For an unknown member, only the certificate's key usage can be checked.
@@ -381,15 +373,8 @@ export class PeerTransport implements Transport {
 
   #sendSnapshot(message: Message & { readonly kind: 'snapshot' }): void {
     const { to, term, meta } = message;
-    const {
-      identity,
-      clock,
-      dialling: dialOptions,
-      snapshots,
-      events,
-      electionTimeoutMs,
-      level,
-    } = this.#options;
+    const { identity, clock, dialOptions, snapshots, events, electionTimeoutMs, level } =
+      this.#options;
     const levelMin = this.#levelMin;
     const startedAt = clock.now();
     const urls = this.#addresses.get(to) ?? [];
@@ -405,29 +390,23 @@ export class PeerTransport implements Transport {
       clusterId,
       from,
       to,
-      ...toldLevel(level),
+      ...encodeLevel(level),
       snapshot: { term, meta },
     };
     const { signal } = controller;
     const snapshotOptions = { hello, meta, snapshots, signal };
-    const transfer = {
-      ...snapshotOptions,
-      urls,
-      clock,
-      dialling: dialOptions,
-      electionTimeoutMs,
-      levelMin,
-    };
+    const transfer = { ...snapshotOptions, urls, clock, dialOptions, electionTimeoutMs, levelMin };
     void sendSnapshot(transfer).then((arrived) => {
       this.#snapshotTransfers.delete(to);
-      if (arrived) this.#createMetrics(to)?.sent(frameType.snapshotEnd, clock.now() - startedAt);
-      else this.#createMetrics(to)?.failed(frameType.snapshotEnd);
+      if (arrived)
+        this.#createMetrics(to)?.recordSent(frameType.snapshotEnd, clock.now() - startedAt);
+      else this.#createMetrics(to)?.recordFailure(frameType.snapshotEnd);
       if (!this.#closed) events.onSnapshotSent(to, arrived);
     });
   }
 
   /** Logs at most once a minute, because a rejected peer keeps redialing. */
-  #logRejection(hello: Hello, rejection: HelloAnswer & { readonly ok: false }): void {
+  #logRejection(hello: Hello, rejection: HelloResponse & { readonly ok: false }): void {
     const now = this.#options.clock.now();
     if (now - this.#lastRejectionLoggedAt < 60_000) return;
     this.#lastRejectionLoggedAt = now;
@@ -455,7 +434,7 @@ function checkMemberCertificate(
     return 'its certificate is for clients only; it needs both the serverAuth and clientAuth usages';
   }
   if (peerUrls.length === 0) return undefined;
-  const hosts = peerUrls.map((url) => unbracketed(new URL(url).hostname));
+  const hosts = peerUrls.map((url) => unbracketHost(new URL(url).hostname));
   const matchesHost = (host: string): boolean =>
     checkServerIdentity(host, certificate as PeerCertificate) === undefined;
   if (hosts.some(matchesHost)) return undefined;

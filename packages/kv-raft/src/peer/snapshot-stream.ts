@@ -2,14 +2,14 @@
 // streams chunks with backpressure, and the receiver responds with one frame once the file is
 // durable.
 import type { Socket } from 'node:net';
-import { drained, errorMessage } from '@corral/kit';
-import type { Clock, Dialling, Logger } from '@corral/kit';
+import { waitForDrain, errorMessage } from '@corral/kit';
+import type { Clock, DialOptions, Logger } from '@corral/kit';
 import type { SnapshotMeta } from '@corral/raft';
-import type { SnapshotBytes } from './transport.js';
+import type { SnapshotFiles } from './transport.js';
 import { frameType } from './codec.js';
 import type { Hello } from './codec.js';
-import { FrameReader, frameHead } from './frame.js';
-import { dialPeer, discard } from './handshake.js';
+import { FrameReader, encodeFrameHeader } from './frame.js';
+import { dialPeer, discardSocket } from './handshake.js';
 import type { DialResult } from './handshake.js';
 
 /** A transfer is aborted if it is idle for this long. */
@@ -22,8 +22,8 @@ export async function sendSnapshot(options: {
   readonly hello: Hello;
   readonly meta: SnapshotMeta;
   readonly clock: Clock;
-  readonly dialling: Dialling;
-  readonly snapshots: SnapshotBytes;
+  readonly dialOptions: DialOptions;
+  readonly snapshots: SnapshotFiles;
   readonly electionTimeoutMs: number;
   readonly levelMin: number;
   readonly signal: AbortSignal;
@@ -34,10 +34,10 @@ export async function sendSnapshot(options: {
   const { socket } = connection;
   socket.on('error', () => undefined);
   if (signal.aborted) {
-    discard(socket);
+    discardSocket(socket);
     return false;
   }
-  const onAbort = (): void => discard(socket);
+  const onAbort = (): void => discardSocket(socket);
   signal.addEventListener('abort', onAbort, { once: true });
   socket.setTimeout(idleTimeoutMs, onAbort);
   const stored = waitForStored(socket, connection.rest);
@@ -45,7 +45,7 @@ export async function sendSnapshot(options: {
     for await (const chunk of options.snapshots.read(options.meta)) {
       if (socket.destroyed) return false;
       const flushed = writeFrame(socket, frameType.snapshotChunk, chunk);
-      if (!flushed) await drained(socket);
+      if (!flushed) await waitForDrain(socket);
     }
     writeFrame(socket, frameType.snapshotEnd, new Uint8Array(0));
     return await stored;
@@ -53,7 +53,7 @@ export async function sendSnapshot(options: {
     return false;
   } finally {
     signal.removeEventListener('abort', onAbort);
-    discard(socket);
+    discardSocket(socket);
   }
 }
 
@@ -77,18 +77,18 @@ export async function receiveSnapshot(options: {
   readonly socket: Socket;
   readonly rest: Buffer;
   readonly meta: SnapshotMeta;
-  readonly snapshots: SnapshotBytes;
+  readonly snapshots: SnapshotFiles;
   readonly logger: Logger;
 }): Promise<boolean> {
   const { socket, rest, meta, snapshots, logger } = options;
-  socket.setTimeout(idleTimeoutMs, () => discard(socket));
+  socket.setTimeout(idleTimeoutMs, () => discardSocket(socket));
   socket.on('error', () => undefined);
   const writer = await snapshots.create(meta).catch((error: unknown) => {
     logger.warn('cannot store a snapshot', { error: errorMessage(error) });
     return undefined;
   });
   if (writer === undefined) {
-    discard(socket);
+    discardSocket(socket);
     return false;
   }
   const chunks: Buffer[] = [];
@@ -114,7 +114,7 @@ export async function receiveSnapshot(options: {
   } catch (error) {
     logger.warn('a snapshot did not arrive', { index: meta.index, error: errorMessage(error) });
     await writer.abandon().catch(() => undefined);
-    discard(socket);
+    discardSocket(socket);
     return false;
   }
   writeFrame(socket, frameType.snapshotStored, new Uint8Array(0));
@@ -155,7 +155,7 @@ function waitForStored(socket: Socket, rest: Buffer): Promise<boolean> {
 function writeFrame(socket: Socket, type: number, payload: Uint8Array): boolean {
   const parts = payload.length === 0 ? [] : [payload];
   socket.cork();
-  let flushed = socket.write(frameHead(type, parts));
+  let flushed = socket.write(encodeFrameHeader(type, parts));
   for (const part of parts) flushed = socket.write(part);
   socket.uncork();
   return flushed;

@@ -91,7 +91,7 @@ export interface Transport {
 }
 
 /** Lets the transport read and write snapshot data. */
-export interface SnapshotBytes {
+export interface SnapshotFiles {
   read(meta: SnapshotMeta): AsyncIterable<Uint8Array>;
   create(meta: SnapshotMeta): Promise<SnapshotWriter>;
 }

@@ -5,19 +5,19 @@ import { describe, expect, it } from 'vitest';
 import { Applier } from '../../src/member/applier.js';
 import { AuthState } from '../../src/auth/auth-state.js';
 import { encodeRequest } from '../../src/disk/request-codec.js';
-import { nobody, snapshotOf } from '../support/applying.js';
-import { setFile } from '../support/auth-backend.js';
+import { noopListener, takeSnapshot } from '../support/applying.js';
+import { setKeyCommand } from '../support/auth-backend.js';
 
 function createState(files: Readonly<Record<string, string>>): AuthState {
   const store = new Store({ namespaces: ['/0', '/1'] });
-  for (const [path, value] of Object.entries(files)) store.apply(setFile(path, value));
+  for (const [path, value] of Object.entries(files)) store.apply(setKeyCommand(path, value));
   const state = new AuthState(store);
   state.reload();
   return state;
 }
 
 function setEntry(index: number, path: string, value: string): Entry {
-  const data = encodeRequest({ session: 9, sequence: index, low: 1 }, setFile(path, value));
+  const data = encodeRequest({ session: 9, sequence: index, low: 1 }, setKeyCommand(path, value));
   return { index, term: 1, kind: 'command', data, change: undefined };
 }
 
@@ -73,7 +73,7 @@ describe('AuthState', () => {
   );
 
   it('follows changes that are applied from the log', () => {
-    const member = new Applier(nobody);
+    const member = new Applier(noopListener);
 
     member.apply(setEntry(1, '/2/users/bob', '{"user":"bob","password":"old","roles":null}'));
     const before = member.auth.user('bob')?.value.password;
@@ -87,7 +87,7 @@ describe('AuthState', () => {
   });
 
   it('is unaffected by user keys that resemble auth paths', () => {
-    const member = new Applier(nobody);
+    const member = new Applier(noopListener);
     member.apply(setEntry(1, '/2/enabled', 'true'));
     const { revision } = member.auth;
 
@@ -99,17 +99,17 @@ describe('AuthState', () => {
   });
 
   it('is replaced when a snapshot is restored', () => {
-    const withoutAuth = new Applier(nobody);
+    const withoutAuth = new Applier(noopListener);
     withoutAuth.apply(setEntry(1, '/1/a', '1'));
-    const withAuth = new Applier(nobody);
+    const withAuth = new Applier(noopListener);
     withAuth.apply(setEntry(1, '/2/users/root', '{"user":"root","password":"h","roles":null}'));
     withAuth.apply(setEntry(2, '/2/enabled', 'true'));
-    const member = new Applier(nobody);
+    const member = new Applier(noopListener);
 
-    member.restore({ index: 2, term: 1, voters: [] }, snapshotOf(withAuth));
+    member.restore({ index: 2, term: 1, voters: [] }, takeSnapshot(withAuth));
     const restored = [member.auth.enabled, member.auth.user('root')?.value.password];
     const { revision } = member.auth;
-    member.restore({ index: 1, term: 1, voters: [] }, snapshotOf(withoutAuth));
+    member.restore({ index: 1, term: 1, voters: [] }, takeSnapshot(withoutAuth));
 
     expect(restored).toEqual([true, 'h']);
     expect([member.auth.enabled, member.auth.user('root')]).toEqual([false, undefined]);

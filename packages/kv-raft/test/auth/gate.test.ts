@@ -3,17 +3,21 @@ import { describe, expect, it } from 'vitest';
 import { encodeRole, encodeUser } from '../../src/auth/auth-data.js';
 import { Gate } from '../../src/auth/gate.js';
 import { Passwords } from '../../src/auth/passwords.js';
-import { authBackend, setFile } from '../support/auth-backend.js';
+import { createAuthBackend, setKeyCommand } from '../support/auth-backend.js';
 import type { AuthBackend } from '../support/auth-backend.js';
 import { FakeHasher, fakeHash } from '../support/fake-hasher.js';
 
-function setUser(name: string, password: string, ...roles: string[]): ReturnType<typeof setFile> {
+function setUser(
+  name: string,
+  password: string,
+  ...roles: string[]
+): ReturnType<typeof setKeyCommand> {
   const value = encodeUser({ user: name, password: fakeHash(password), roles });
-  return setFile(`/2/users/${name}`, value);
+  return setKeyCommand(`/2/users/${name}`, value);
 }
 
-function setRole(name: string, ...patterns: string[]): ReturnType<typeof setFile> {
-  return setFile(
+function setRole(name: string, ...patterns: string[]): ReturnType<typeof setKeyCommand> {
+  return setKeyCommand(
     `/2/roles/${name}`,
     encodeRole({ role: name, kv: { read: patterns, write: null } }),
   );
@@ -21,13 +25,13 @@ function setRole(name: string, ...patterns: string[]): ReturnType<typeof setFile
 
 /** Auth is enabled. User bob may read /b*, and guests may read /g. */
 function createFixture(): { gate: Gate; backend: AuthBackend; hasher: FakeHasher } {
-  const backend = authBackend();
+  const backend = createAuthBackend();
   const hasher = new FakeHasher();
   backend.apply(setRole('b', '/b*'));
   backend.apply(setRole('guest', '/g'));
   backend.apply(setUser('bob', 'pw', 'gone', 'b'));
   backend.apply(setUser('root', 'r'));
-  backend.apply(setFile('/2/enabled', 'true'));
+  backend.apply(setKeyCommand('/2/enabled', 'true'));
   const gate = new Gate(backend.auth, new Passwords(hasher, () => backend.auth.revision));
   return { gate, backend, hasher };
 }
@@ -43,12 +47,12 @@ const readAccess = (key: string): Parameters<Gate['mayAccess']>[1] => {
 describe('Gate', () => {
   it('allows everything while auth is disabled, regardless of the header', async () => {
     const { gate, backend, hasher } = createFixture();
-    backend.apply(setFile('/2/enabled', 'false'));
+    backend.apply(setKeyCommand('/2/enabled', 'false'));
 
     const key = await gate.mayAccess('nonsense', readAccess('/x'));
     const root = await gate.isRoot(undefined);
 
-    expect([key, root, hasher.asked]).toEqual(['allowed', 'allowed', []]);
+    expect([key, root, hasher.passwords]).toEqual(['allowed', 'allowed', []]);
   });
 
   it.each([
@@ -88,7 +92,7 @@ describe('Gate', () => {
 
   it('reports busy when the hasher is overloaded', async () => {
     const { gate, hasher } = createFixture();
-    hasher.answer = undefined;
+    hasher.result = undefined;
 
     const key = await gate.mayAccess(basicAuth('bob', 'pw'), readAccess('/b'));
     const root = await gate.isRoot(basicAuth('root', 'r'));
@@ -122,7 +126,7 @@ describe('Gate', () => {
       'refused',
       'refused',
     ]);
-    expect(hasher.asked).toEqual(['r', 'no']);
+    expect(hasher.passwords).toEqual(['r', 'no']);
   });
 
   it('rejects a password that was changed during its verification', async () => {
@@ -134,7 +138,7 @@ describe('Gate', () => {
     hasher.release();
 
     expect(await decision).toBe('refused');
-    expect(hasher.asked).toEqual(['pw', 'pw']);
+    expect(hasher.passwords).toEqual(['pw', 'pw']);
   });
 
   it('accepts a password that became valid during its verification', async () => {

@@ -6,14 +6,14 @@ import { FakeHasher, fakeHash } from '../support/fake-hasher.js';
 function createFixture(): {
   hasher: FakeHasher;
   passwords: Passwords;
-  change: () => void;
+  bumpRevision: () => void;
 } {
   const hasher = new FakeHasher();
   let revision = 1;
   return {
     hasher,
     passwords: new Passwords(hasher, () => revision),
-    change: () => void (revision += 1),
+    bumpRevision: () => void (revision += 1),
   };
 }
 
@@ -29,7 +29,7 @@ describe('Passwords', () => {
     ];
 
     expect(verdicts).toEqual(['right', 'right']);
-    expect(hasher.asked).toEqual(['pw']);
+    expect(hasher.passwords).toEqual(['pw']);
   });
 
   it('never caches a wrong password', async () => {
@@ -43,21 +43,21 @@ describe('Passwords', () => {
     ];
 
     expect(verdicts).toEqual(['wrong', 'wrong']);
-    expect(hasher.asked).toEqual(['pw', 'guess', 'guess']);
+    expect(hasher.passwords).toEqual(['pw', 'guess', 'guess']);
   });
 
   it('verifies again after any change to users or roles', async () => {
-    const { hasher, passwords, change: bumpRevision } = createFixture();
+    const { hasher, passwords, bumpRevision } = createFixture();
     await passwords.verify(bob, fakeHash('pw'));
 
     bumpRevision();
     await passwords.verify(bob, fakeHash('pw'));
 
-    expect(hasher.asked).toEqual(['pw', 'pw']);
+    expect(hasher.passwords).toEqual(['pw', 'pw']);
   });
 
   it('does not cache a password that was verified while users changed', async () => {
-    const { hasher, passwords, change: bumpRevision } = createFixture();
+    const { hasher, passwords, bumpRevision } = createFixture();
     hasher.hold();
     const running = passwords.verify(bob, fakeHash('pw'));
     bumpRevision();
@@ -68,7 +68,7 @@ describe('Passwords', () => {
     await passwords.verify(bob, fakeHash('pw'));
 
     expect(verdicts).toEqual(['right', 'right']);
-    expect(hasher.asked).toEqual(['pw', 'other', 'pw']);
+    expect(hasher.passwords).toEqual(['pw', 'other', 'pw']);
   });
 
   it('does not apply a cached result to another user or hash', async () => {
@@ -90,7 +90,7 @@ describe('Passwords', () => {
     hasher.release();
 
     expect(new Set(await Promise.all(verifications))).toEqual(new Set(['right']));
-    expect(hasher.asked).toEqual(['pw']);
+    expect(hasher.passwords).toEqual(['pw']);
   });
 
   it('runs bcrypt for a nonexistent user too, and always fails', async () => {
@@ -100,7 +100,7 @@ describe('Passwords', () => {
     const noHash = await passwords.verify(bob, 'pw');
 
     expect([verdict, noHash]).toEqual(['wrong', 'wrong']);
-    expect(hasher.asked).toEqual(['.', 'pw']);
+    expect(hasher.passwords).toEqual(['.', 'pw']);
   });
 
   it('rejects a password over 72 bytes without running bcrypt', async () => {
@@ -117,15 +117,15 @@ describe('Passwords', () => {
     );
 
     expect([atLimit, overLimit]).toEqual(['right', 'wrong']);
-    expect(hasher.asked).toEqual([longestPassword]);
+    expect(hasher.passwords).toEqual([longestPassword]);
   });
 
   it('reports busy when the hasher is overloaded', async () => {
     const { hasher, passwords } = createFixture();
-    hasher.answer = undefined;
+    hasher.result = undefined;
 
     const busy = await passwords.verify(bob, fakeHash('pw'));
-    hasher.answer = 'hash';
+    hasher.result = 'hash';
     const later = await passwords.verify(bob, fakeHash('pw'));
 
     expect([busy, later]).toEqual(['busy', 'right']);
@@ -164,7 +164,7 @@ describe('Passwords', () => {
     hasher.release();
 
     expect(await legitimate).toBe('right');
-    expect(hasher.asked.indexOf('pw')).toBeLessThan(62);
+    expect(hasher.passwords.indexOf('pw')).toBeLessThan(62);
     const verdicts = await Promise.all(flood);
     expect(verdicts.filter((verdict) => verdict === 'wrong').length).toBeLessThan(50);
   });
@@ -176,10 +176,10 @@ describe('Passwords', () => {
     for (let i = 0; i < 4096; i += 1) {
       await passwords.verify({ name: `u${i}`, password: 'pw' }, fakeHash('pw'));
     }
-    hasher.asked.length = 0;
+    hasher.passwords.length = 0;
     await passwords.verify({ name: 'u4095', password: 'pw' }, fakeHash('pw'));
     await passwords.verify(bob, fakeHash('pw'));
 
-    expect(hasher.asked).toEqual(['pw']);
+    expect(hasher.passwords).toEqual(['pw']);
   });
 });

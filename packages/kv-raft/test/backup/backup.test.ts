@@ -8,27 +8,27 @@ import { backUp } from '../../src/backup/backup.js';
 import type { BackupOptions, BackupResult } from '../../src/backup/backup.js';
 import { realDiskFs } from '../../src/disk/disk-fs.js';
 import type { DiskFs } from '../../src/disk/disk-fs.js';
-import { entries, hard, identity, texts } from '../support/entries.js';
+import { entries, makeHardState, identity, formatEntries } from '../support/entries.js';
 import { MemoryDisk } from '../support/memory-disk.js';
 import {
-  create,
+  createStorage,
   dataDir,
-  open,
-  options,
-  openNew,
+  openStorage,
+  dataDirOptions,
+  openNewStorage,
   save,
-  snapshot,
-  snapFolder,
+  saveSnapshot,
+  snapDir,
   snapshotText,
-  walFolder,
+  walDir,
 } from '../support/members.js';
-import { temporaryFolder } from '../support/temporary-folder.js';
+import { createTestDir } from '../support/temporary-folder.js';
 
 const backupDir = '/backup';
 
 function runBackUp(fs: DiskFs, overrides: Partial<BackupOptions> = {}): Promise<BackupResult> {
   return backUp({
-    ...options(fs),
+    ...dataDirOptions(fs),
     from: { dataDir },
     to: { dataDir: backupDir },
     prng: seededPrng(1),
@@ -49,14 +49,17 @@ async function readFilesAsHex(fs: DiskFs, ...dirs: string[]): Promise<Record<str
 
 describe('backUp', () => {
   it('copies all entries, including uncommitted ones, under new IDs', async () => {
-    const { disk, storage } = await openNew({ entries: entries(1, 2, 1), hardState: hard(1, 2) });
-    await save(storage, [entries(3, 6, 2)], hard(2, 4, 'a1'));
+    const { disk, storage } = await openNewStorage({
+      entries: entries(1, 2, 1),
+      hardState: makeHardState(1, 2),
+    });
+    await save(storage, [entries(3, 6, 2)], makeHardState(2, 4, 'a1'));
 
     const result = await runBackUp(disk);
 
-    const backup = await open(disk, { dataDir: backupDir });
-    expect(texts(backup.recovered.entries)).toEqual(
-      texts([...entries(1, 2, 1), ...entries(3, 6, 2)]),
+    const backup = await openStorage(disk, { dataDir: backupDir });
+    expect(formatEntries(backup.recovered.entries)).toEqual(
+      formatEntries([...entries(1, 2, 1), ...entries(3, 6, 2)]),
     );
     expect(backup.recovered.hardState).toEqual({ term: 2, vote: undefined, commit: 4 });
     expect(backup.recovered.identity).toEqual(result.identity);
@@ -67,7 +70,7 @@ describe('backUp', () => {
 
   it('generates different IDs for each backup', async () => {
     const disk = new MemoryDisk();
-    await create(disk, { entries: entries(1, 1, 1), hardState: hard(1, 1) });
+    await createStorage(disk, { entries: entries(1, 1, 1), hardState: makeHardState(1, 1) });
 
     const first = await runBackUp(disk, { prng: seededPrng(1) });
     const second = await runBackUp(disk, { prng: seededPrng(2), to: { dataDir: '/other' } });
@@ -77,62 +80,73 @@ describe('backUp', () => {
   });
 
   it('copies the newest snapshot and only the entries after it', async () => {
-    const { disk, storage } = await openNew({ entries: entries(1, 1, 1), hardState: hard(1, 1) });
+    const { disk, storage } = await openNewStorage({
+      entries: entries(1, 1, 1),
+      hardState: makeHardState(1, 1),
+    });
     for (let lastIndex = 10; lastIndex <= 40; lastIndex += 10) {
-      await save(storage, [entries(lastIndex - 8, lastIndex + 1, 1)], hard(1, lastIndex));
-      await snapshot(storage, { index: lastIndex, term: 1 }, `state ${lastIndex}`);
+      await save(storage, [entries(lastIndex - 8, lastIndex + 1, 1)], makeHardState(1, lastIndex));
+      await saveSnapshot(storage, { index: lastIndex, term: 1 }, `state ${lastIndex}`);
     }
 
     await runBackUp(disk);
 
-    const { recovered } = await open(disk, { dataDir: backupDir });
+    const { recovered } = await openStorage(disk, { dataDir: backupDir });
     expect(snapshotText(recovered)).toBe('state 40');
     expect(recovered.snapshot?.meta).toEqual({ index: 40, term: 1, voters: ['a1'] });
-    expect(texts(recovered.entries)).toEqual(texts(entries(41, 41, 1)));
+    expect(formatEntries(recovered.entries)).toEqual(formatEntries(entries(41, 41, 1)));
     expect(recovered.hardState.commit).toBe(40);
   });
 
   it('skips a corrupt snapshot without renaming it', async () => {
-    const { disk, storage } = await openNew({ entries: entries(1, 9, 1), hardState: hard(1, 9) });
-    await snapshot(storage, { index: 4, term: 1 }, 'state 4');
-    await snapshot(storage, { index: 8, term: 1 }, 'state 8');
-    const [, newest = ''] = (await disk.list(snapFolder)).sort();
-    const corruptPath = join(snapFolder, newest);
+    const { disk, storage } = await openNewStorage({
+      entries: entries(1, 9, 1),
+      hardState: makeHardState(1, 9),
+    });
+    await saveSnapshot(storage, { index: 4, term: 1 }, 'state 4');
+    await saveSnapshot(storage, { index: 8, term: 1 }, 'state 8');
+    const [, newest = ''] = (await disk.list(snapDir)).sort();
+    const corruptPath = join(snapDir, newest);
     disk.overwrite(corruptPath, Buffer.from(disk.bytes(corruptPath)).fill('?', 20, 21));
-    const before = await readFilesAsHex(disk, walFolder, snapFolder);
+    const before = await readFilesAsHex(disk, walDir, snapDir);
 
     await runBackUp(disk);
 
-    const { recovered } = await open(disk, { dataDir: backupDir });
+    const { recovered } = await openStorage(disk, { dataDir: backupDir });
     expect(snapshotText(recovered)).toBe('state 4');
-    expect(texts(recovered.entries)).toEqual(texts(entries(5, 9, 1)));
-    expect(await readFilesAsHex(disk, walFolder, snapFolder)).toEqual(before);
+    expect(formatEntries(recovered.entries)).toEqual(formatEntries(entries(5, 9, 1)));
+    expect(await readFilesAsHex(disk, walDir, snapDir)).toEqual(before);
   });
 
   it('omits a partial write and does not disturb a running member', async () => {
-    const { disk, storage } = await openNew({ entries: entries(1, 3, 1), hardState: hard(1, 3) });
-    await save(storage, [entries(4, 4, 1)], hard(1, 4));
-    const [segment = ''] = await disk.list(walFolder);
-    const path = join(walFolder, segment);
+    const { disk, storage } = await openNewStorage({
+      entries: entries(1, 3, 1),
+      hardState: makeHardState(1, 3),
+    });
+    await save(storage, [entries(4, 4, 1)], makeHardState(1, 4));
+    const [segment = ''] = await disk.list(walDir);
+    const path = join(walDir, segment);
     const { bytes } = await disk.readFile(path);
     const end = bytes.findLastIndex((byte) => byte !== 0) + 1;
     disk.overwrite(path, Buffer.from(bytes).fill(0xab, end, end + 7));
 
     await runBackUp(disk);
     disk.overwrite(path, bytes);
-    await save(storage, [entries(5, 5, 1)], hard(1, 5));
+    await save(storage, [entries(5, 5, 1)], makeHardState(1, 5));
     await storage.close();
 
-    expect(texts((await open(disk, { dataDir: backupDir })).recovered.entries)).toEqual(
-      texts(entries(1, 4, 1)),
+    expect(
+      formatEntries((await openStorage(disk, { dataDir: backupDir })).recovered.entries),
+    ).toEqual(formatEntries(entries(1, 4, 1)));
+    expect(formatEntries((await openStorage(disk)).recovered.entries)).toEqual(
+      formatEntries(entries(1, 5, 1)),
     );
-    expect(texts((await open(disk)).recovered.entries)).toEqual(texts(entries(1, 5, 1)));
-    expect((await disk.list(walFolder)).filter((name) => name.endsWith('.broken'))).toEqual([]);
+    expect((await disk.list(walDir)).filter((name) => name.endsWith('.broken'))).toEqual([]);
   });
 
   it('retries if a running member deletes a file during the backup', async () => {
     const disk = new MemoryDisk();
-    await create(disk, { entries: entries(1, 3, 1), hardState: hard(1, 3) });
+    await createStorage(disk, { entries: entries(1, 3, 1), hardState: makeHardState(1, 3) });
     const list = disk.list.bind(disk);
     disk.list = async (dir) => {
       disk.list = list;
@@ -141,27 +155,31 @@ describe('backUp', () => {
 
     await runBackUp(disk);
 
-    const { recovered } = await open(disk, { dataDir: backupDir });
-    expect(texts(recovered.entries)).toEqual(texts(entries(1, 3, 1)));
+    const { recovered } = await openStorage(disk, { dataDir: backupDir });
+    expect(formatEntries(recovered.entries)).toEqual(formatEntries(entries(1, 3, 1)));
   });
 
   it('reads the log from --wal-dir and writes it to --backup-wal-dir', async () => {
     const disk = new MemoryDisk();
-    await create(disk, { entries: entries(1, 3, 1), hardState: hard(1, 3) }, { walDir: '/wal' });
+    await createStorage(
+      disk,
+      { entries: entries(1, 3, 1), hardState: makeHardState(1, 3) },
+      { walDir: '/wal' },
+    );
 
     await runBackUp(disk, {
       from: { dataDir, walDir: '/wal' },
       to: { dataDir: backupDir, walDir: '/backup-wal' },
     });
 
-    const { recovered } = await open(disk, { dataDir: backupDir, walDir: '/backup-wal' });
-    expect(texts(recovered.entries)).toEqual(texts(entries(1, 3, 1)));
+    const { recovered } = await openStorage(disk, { dataDir: backupDir, walDir: '/backup-wal' });
+    expect(formatEntries(recovered.entries)).toEqual(formatEntries(entries(1, 3, 1)));
   });
 });
 
 describe('backUp errors', () => {
   it('rejects a target that already contains a member, and leaves it intact', async () => {
-    const dir = temporaryFolder();
+    const dir = createTestDir();
     mkdirSync(join(dir, 'to', 'member'), { recursive: true });
     const to = { dataDir: join(dir, 'to') };
 
@@ -177,7 +195,7 @@ describe('backUp errors', () => {
   });
 
   it('rejects a source without a member, and names the flag to use', async () => {
-    const dir = temporaryFolder();
+    const dir = createTestDir();
     const to = { dataDir: join(dir, 'to') };
 
     const backupPromise = runBackUp(realDiskFs, { from: { dataDir: dir }, to });
@@ -193,20 +211,20 @@ describe('backUp errors', () => {
     ['with a corrupt log', 'E_WAL_DAMAGED'],
     ['whose snapshots are missing', 'E_SNAPSHOT_MISSING'],
   ])('rejects a member %s', async (scenario, code) => {
-    const { disk, storage } = await openNew(
-      { entries: entries(1, 1, 1), hardState: hard(1, 1) },
+    const { disk, storage } = await openNewStorage(
+      { entries: entries(1, 1, 1), hardState: makeHardState(1, 1) },
       { maxWals: 1 },
     );
     for (let lastIndex = 41; lastIndex <= 241; lastIndex += 40) {
-      await save(storage, [entries(lastIndex - 39, lastIndex, 1)], hard(1, lastIndex));
-      await snapshot(storage, { index: lastIndex, term: 1 }, 'state');
+      await save(storage, [entries(lastIndex - 39, lastIndex, 1)], makeHardState(1, lastIndex));
+      await saveSnapshot(storage, { index: lastIndex, term: 1 }, 'state');
     }
     await storage.close();
     if (scenario.includes('log')) {
-      const [first = ''] = (await disk.list(walFolder)).sort();
-      const corruptPath = join(walFolder, first);
+      const [first = ''] = (await disk.list(walDir)).sort();
+      const corruptPath = join(walDir, first);
       disk.overwrite(corruptPath, Buffer.from(disk.bytes(corruptPath)).fill('?', 80, 81));
-    } else await disk.remove(snapFolder).then(() => disk.makeDirectory(snapFolder));
+    } else await disk.remove(snapDir).then(() => disk.makeDirectory(snapDir));
     const logger = new RecordingLog();
 
     const backupPromise = runBackUp(disk, { logger });

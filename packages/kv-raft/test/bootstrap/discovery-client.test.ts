@@ -5,12 +5,12 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { poll, seededPrng, systemClock } from '@corral/kit';
 import { RecordingLog } from '@corral/kit/testing';
-import { joinDiscovery as joinAs, readDiscovery } from '@corral/server-kit/discovery';
+import { joinDiscovery as joinAs, waitForDiscoveredCluster } from '@corral/server-kit/discovery';
 import type { DiscoveryOptions } from '@corral/server-kit/discovery';
 import { memberId } from '../../src/member/ids.js';
-import { exchange, form, get, parsed } from '../support/exchange.js';
-import { fakeHttp } from '../support/fake-http.js';
-import type { FakeAnswer } from '../support/fake-http.js';
+import { exchange, sendForm, get, parseV2Response } from '../support/exchange.js';
+import { startFakeHttp } from '../support/fake-http.js';
+import type { FakeResponse } from '../support/fake-http.js';
 import { startSingleMember, temporaryDirectory } from '../support/member.js';
 
 function discoveryOptions(url: string, dataDir: string, name = 'n1', port = 9): DiscoveryOptions {
@@ -36,7 +36,7 @@ type Registration = readonly [key: string, value: string];
 
 /** Returns a request handler for a discovery token with the given size and registrations. */
 function fakeToken(size: string, ...registrations: readonly Registration[]) {
-  return (request: string): FakeAnswer | undefined => {
+  return (request: string): FakeResponse | undefined => {
     if (request.includes('/_config/size')) {
       return { body: `{"action":"get","node":{"key":"/T/_config/size","value":"${size}"}}` };
     }
@@ -63,7 +63,7 @@ describe('discovery requests', () => {
   it('sends the same requests as etcd, in the same order', async () => {
     await using directory = await temporaryDirectory();
     const registrations: Registration[] = [];
-    await using service = await fakeHttp((request) => {
+    await using service = await startFakeHttp((request) => {
       const registeredKey = /^PUT \/T\/(\w+)/.exec(request)?.[1];
       if (registeredKey !== undefined) registrations.push([registeredKey, 'n1=http://127.0.0.1:9']);
       if (request.includes('wait=true')) {
@@ -78,7 +78,7 @@ describe('discovery requests', () => {
     const result = await joinDiscovery(discoveryOptions(url, directory.path));
 
     const query = '?quorum=false&recursive=false&sorted=false';
-    expect(service.asked).toEqual([
+    expect(service.requests).toEqual([
       `GET /T/_config/size${query}`,
       `GET /T${query}`,
       `PUT /T/${id}?prevExist=false value=n1%3Dhttp%3A%2F%2F127.0.0.1%3A9`,
@@ -103,8 +103,8 @@ describe('discovery requests', () => {
       memberId(['http://127.0.0.1:9'], 'x'),
       'n1=http://127.0.0.1:9',
     ];
-    await using target = await fakeHttp((request) => fakeToken('1', localMember)(request));
-    await using service = await fakeHttp((request) => ({
+    await using target = await startFakeHttp((request) => fakeToken('1', localMember)(request));
+    await using service = await startFakeHttp((request) => ({
       status: 307,
       headers: { Location: `${target.url}${request.split(' ')[1] ?? ''}` },
     }));
@@ -112,24 +112,24 @@ describe('discovery requests', () => {
     const result = await joinDiscovery(discoveryOptions(`${service.url}/T`, directory.path));
 
     expect(result.kind).toBe('full');
-    expect(target.asked.length).toBe(service.asked.length);
+    expect(target.requests.length).toBe(service.requests.length);
   });
 
   it('does not double the trailing slash of the discovery URL', async () => {
     await using directory = await temporaryDirectory();
-    await using service = await fakeHttp(() => ({ status: 404, body: 'gone' }));
+    await using service = await startFakeHttp(() => ({ status: 404, body: 'gone' }));
 
     await joinDiscovery(discoveryOptions(`${service.url}/T/`, directory.path)).catch(
       () => undefined,
     );
 
-    expect(service.asked[0]).toMatch(/^GET \/T\/_config\/size\?/);
+    expect(service.requests[0]).toMatch(/^GET \/T\/_config\/size\?/);
   });
 
   it('deletes its registration if another member takes the last slot first', async () => {
     await using directory = await temporaryDirectory();
     const registrations: Registration[] = [otherMember];
-    await using service = await fakeHttp((request) => {
+    await using service = await startFakeHttp((request) => {
       if (request.startsWith('PUT')) registrations.push(['2', 'n2=http://127.0.0.1:2']);
       if (request.startsWith('DELETE')) return { body: '{}' };
       return fakeToken('2', ...registrations)(request);
@@ -139,20 +139,20 @@ describe('discovery requests', () => {
     const result = await joinDiscovery(discoveryOptions(url, directory.path));
 
     expect(result.kind).toBe('full');
-    expect(service.asked.at(-1)).toBe(`DELETE /T/${memberId(['http://127.0.0.1:9'], url)}`);
+    expect(service.requests.at(-1)).toBe(`DELETE /T/${memberId(['http://127.0.0.1:9'], url)}`);
   });
 
   it('retries after a 5xx response', async () => {
     await using directory = await temporaryDirectory();
     let failures = 2;
-    await using service = await fakeHttp((request) =>
+    await using service = await startFakeHttp((request) =>
       failures-- > 0 ? { status: 503 } : fakeToken('1', otherMember)(request),
     );
 
     const result = await joinDiscovery(discoveryOptions(`${service.url}/T`, directory.path));
 
     expect(result.kind).toBe('full');
-    expect(service.asked.length).toBe(4);
+    expect(service.requests.length).toBe(4);
   });
 });
 
@@ -186,7 +186,7 @@ describe('permanent discovery failures (E_DISCOVERY)', () => {
     ],
   ])('fails when %s', async (_scenario, response, message) => {
     await using directory = await temporaryDirectory();
-    await using service = await fakeHttp(() => response);
+    await using service = await startFakeHttp(() => response);
 
     const joinPromise = joinDiscovery(discoveryOptions(`${service.url}/T`, directory.path));
 
@@ -202,7 +202,7 @@ describe('permanent discovery failures (E_DISCOVERY)', () => {
   ])('fails when %s', async (_scenario, value, message) => {
     await using directory = await temporaryDirectory();
     const first: Registration = ['1', 'n1=http://127.0.0.1:1'];
-    await using service = await fakeHttp(fakeToken('2', first, ['2', value]));
+    await using service = await startFakeHttp(fakeToken('2', first, ['2', value]));
 
     const joinPromise = joinDiscovery(discoveryOptions(`${service.url}/T`, directory.path));
 
@@ -214,7 +214,7 @@ describe('permanent discovery failures (E_DISCOVERY)', () => {
 
   it('fails when the member ID is registered but the data directory has no record of it', async () => {
     await using directory = await temporaryDirectory();
-    await using service = await fakeHttp((request) =>
+    await using service = await startFakeHttp((request) =>
       request.startsWith('PUT')
         ? { status: 412, body: '{"errorCode":105,"message":"Key already exists","index":9}' }
         : fakeToken('2', otherMember)(request),
@@ -233,7 +233,7 @@ describe('permanent discovery failures (E_DISCOVERY)', () => {
 
 describe('discovery against a real store', () => {
   async function createToken(url: string, size: number): Promise<string> {
-    await form(url, 'PUT', '/v2/keys/tokens/T/_config/size', `value=${size}`);
+    await sendForm(url, 'PUT', '/v2/keys/tokens/T/_config/size', `value=${size}`);
     return `${url}/v2/keys/tokens/T`;
   }
 
@@ -250,7 +250,7 @@ describe('discovery against a real store', () => {
     ]);
     const extraMember = await joinDiscovery(memberOptions('c', 3));
 
-    const keys = parsed(await get(url, '/v2/keys/tokens/T')).node?.nodes ?? [];
+    const keys = parseV2Response(await get(url, '/v2/keys/tokens/T')).node?.nodes ?? [];
     expect([a.kind, b.kind, extraMember.kind]).toEqual(['cluster', 'cluster', 'full']);
     expect(new Set(a.cluster.keys())).toEqual(new Set(['a', 'b']));
     expect([...b.cluster]).toEqual([...a.cluster]);
@@ -263,7 +263,7 @@ describe('discovery against a real store', () => {
     const url = await createToken(store.url, 2);
     const killSwitch = new AbortController();
     const checkRegistered = async (): Promise<true | undefined> => {
-      const nodes = parsed(await get(url, '/v2/keys/tokens/T')).node?.nodes ?? [];
+      const nodes = parseV2Response(await get(url, '/v2/keys/tokens/T')).node?.nodes ?? [];
       return nodes.length === 1 ? true : undefined;
     };
 
@@ -294,12 +294,12 @@ describe('discovery against a real store', () => {
     await using store = await startSingleMember();
     await using directory = await temporaryDirectory();
     const url = await createToken(store.url, 1);
-    const clusterPromise = readDiscovery(discoveryOptions(url, directory.path));
+    const clusterPromise = waitForDiscoveredCluster(discoveryOptions(url, directory.path));
     const put = { method: 'PUT', path: '/v2/keys/tokens/T/1?value=n0=http://127.0.0.1:1' };
 
     await exchange(store.url, put);
 
     expect([...(await clusterPromise)]).toEqual([['n0', ['http://127.0.0.1:1']]]);
-    expect(parsed(await get(url, '/v2/keys/tokens/T')).node?.nodes).toHaveLength(1);
+    expect(parseV2Response(await get(url, '/v2/keys/tokens/T')).node?.nodes).toHaveLength(1);
   });
 });

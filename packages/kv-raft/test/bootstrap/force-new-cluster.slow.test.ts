@@ -5,14 +5,14 @@ import { poll, seededPrng, systemClock } from '@corral/kit';
 import { RecordingLog } from '@corral/kit/testing';
 import type { Entry, MembershipChange } from '@corral/raft';
 import { Applier } from '../../src/member/applier.js';
-import { forceNewCluster, standalone } from '../../src/bootstrap/force-new-cluster.js';
+import { forceNewCluster, toSingleMemberState } from '../../src/bootstrap/force-new-cluster.js';
 import { backUp } from '../../src/backup/backup.js';
 import { decodeChangeContext, encodeChangeContext } from '../../src/member/members.js';
 import type { RecoveredState } from '../../src/disk/storage.js';
-import { nobody, snapshotOf } from '../support/applying.js';
+import { noopListener, takeSnapshot } from '../support/applying.js';
 import { planCluster } from '../support/etcd2.js';
-import { form, get, membersOf, parsed } from '../support/exchange.js';
-import { start, temporaryDirectory } from '../support/member.js';
+import { sendForm, get, listMembers, parseV2Response } from '../support/exchange.js';
+import { startFromArgs, temporaryDirectory } from '../support/member.js';
 
 function waitFor<T>(description: string, check: () => Promise<T | undefined>): Promise<T> {
   return poll(check, { what: description, timeoutMs: 30_000, clock: systemClock });
@@ -22,23 +22,23 @@ describe('-force-new-cluster on one of three members', () => {
   it('keeps data and IDs, accepts writes, and rejects former members as removed', async () => {
     await using directory = await temporaryDirectory();
     const [a, b, c] = await planCluster(directory.path, ['a', 'b', 'c']);
-    const cluster = await Promise.all([a!, b!, c!].map(({ words: args }) => start(args)));
+    const cluster = await Promise.all([a!, b!, c!].map(({ args }) => startFromArgs(args)));
     await waitFor('a write', async () => {
-      const { status } = await form(a!.url, 'PUT', '/v2/keys/kept', 'value=yes');
+      const { status } = await sendForm(a!.url, 'PUT', '/v2/keys/kept', 'value=yes');
       return status < 300 ? true : undefined;
     });
     await waitFor('all members to publish their attributes', async () => {
-      const members = await membersOf(a!.url);
+      const members = await listMembers(a!.url);
       return members.every(({ name }) => name !== '') ? true : undefined;
     });
     await Promise.all(cluster.map((member) => member.stop({ graceMs: 0 })));
 
-    const forced = await start([...a!.words, '-force-new-cluster']);
-    const existingKey = parsed(await get(a!.url, '/v2/keys/kept'));
-    const membersAfterForce = await membersOf(a!.url);
-    const putResponse = await form(a!.url, 'PUT', '/v2/keys/new', 'value=1');
+    const forced = await startFromArgs([...a!.args, '-force-new-cluster']);
+    const existingKey = parseV2Response(await get(a!.url, '/v2/keys/kept'));
+    const membersAfterForce = await listMembers(a!.url);
+    const putResponse = await sendForm(a!.url, 'PUT', '/v2/keys/new', 'value=1');
     let removedCount = 0;
-    const formerMember = await start(b!.words, undefined, {
+    const formerMember = await startFromArgs(b!.args, undefined, {
       onRemoved: () => void (removedCount += 1),
     });
     await waitFor('b to learn that it was removed', () =>
@@ -46,9 +46,9 @@ describe('-force-new-cluster on one of three members', () => {
     );
     await formerMember.stop({ graceMs: 0 });
     await forced.stop({ graceMs: 0 });
-    const restarted = await start(a!.words);
-    const newKey = parsed(await get(a!.url, '/v2/keys/new'));
-    const membersAfterRestart = await membersOf(a!.url);
+    const restarted = await startFromArgs(a!.args);
+    const newKey = parseV2Response(await get(a!.url, '/v2/keys/new'));
+    const membersAfterRestart = await listMembers(a!.url);
     await restarted.stop({ graceMs: 0 });
 
     expect([forced.memberId, forced.clusterId]).toEqual([
@@ -67,17 +67,22 @@ describe('-force-new-cluster on a backup', () => {
   it('restores the data under new IDs with the configured peer URLs', async () => {
     await using directory = await temporaryDirectory();
     const [a] = await planCluster(directory.path, ['a']);
-    const original = await start(a!.words);
-    await form(a!.url, 'PUT', '/v2/keys/kept', 'value=yes');
+    const original = await startFromArgs(a!.args);
+    await sendForm(a!.url, 'PUT', '/v2/keys/kept', 'value=yes');
     await original.stop({ graceMs: 1_000 });
     const backupDir = join(directory.path, 'copy');
     const deps = { clock: systemClock, logger: new RecordingLog(), pid: process.pid };
     const from = { dataDir: join(directory.path, 'a') };
     await backUp({ ...deps, prng: seededPrng(1), from, to: { dataDir: backupDir } });
 
-    const restored = await start([...a!.words, '-data-dir', backupDir, '-force-new-cluster']);
-    const existingKey = parsed(await get(a!.url, '/v2/keys/kept'));
-    const members = await membersOf(a!.url);
+    const restored = await startFromArgs([
+      ...a!.args,
+      '-data-dir',
+      backupDir,
+      '-force-new-cluster',
+    ]);
+    const existingKey = parseV2Response(await get(a!.url, '/v2/keys/kept'));
+    const members = await listMembers(a!.url);
     await restored.stop({ graceMs: 0 });
 
     expect(existingKey.node?.value).toBe('yes');
@@ -127,7 +132,7 @@ describe('forced membership changes', () => {
       writeEntry,
     ];
 
-    const { state, appended } = standalone(recoveredState({ entries }));
+    const { state, appended } = toSingleMemberState(recoveredState({ entries }));
 
     expect(describeChanges(appended)).toEqual(['5/4 remove b', '6/4 remove 10']);
     expect(state.entries).toEqual([...entries, ...appended]);
@@ -143,13 +148,17 @@ describe('forced membership changes', () => {
       membershipEntry(10, 'update', 'c'),
     ];
 
-    const { appended } = standalone(recoveredState({ entries, snapshot: { meta, chunks: [] } }));
+    const { appended } = toSingleMemberState(
+      recoveredState({ entries, snapshot: { meta, chunks: [] } }),
+    );
 
     expect(describeChanges(appended)).toEqual(['11/4 remove c', '12/4 remove d']);
   });
 
   it('adds the local member with etcd’s default URLs if it is missing, as after a backup', () => {
-    const { appended } = standalone(recoveredState({ entries: [membershipEntry(1, 'add', 'x')] }));
+    const { appended } = toSingleMemberState(
+      recoveredState({ entries: [membershipEntry(1, 'add', 'x')] }),
+    );
 
     const [first] = appended;
     expect(describeChanges(appended)).toEqual(['2/4 add a', '3/4 remove x']);
@@ -162,7 +171,7 @@ describe('forced membership changes', () => {
   it('adds the local member if it was announced but is not yet a voter', () => {
     const entries = [membershipEntry(1, 'add', 'x'), membershipEntry(2, 'update', 'a')];
 
-    const { appended } = standalone(recoveredState({ entries }));
+    const { appended } = toSingleMemberState(recoveredState({ entries }));
 
     expect(describeChanges(appended)).toEqual(['3/4 add a', '4/4 remove x']);
   });
@@ -171,17 +180,19 @@ describe('forced membership changes', () => {
     const meta = { index: 7, term: 2, voters: ['b'], learners: ['c'] };
     const entries = [membershipEntry(8, 'remove', 'b'), membershipEntry(9, 'addLearner', 'a')];
 
-    const { appended } = standalone(recoveredState({ entries, snapshot: { meta, chunks: [] } }));
+    const { appended } = toSingleMemberState(
+      recoveredState({ entries, snapshot: { meta, chunks: [] } }),
+    );
 
     expect(describeChanges(appended)).toEqual(['10/4 add a', '11/4 remove c']);
   });
 
   it('removes a member that was announced before the snapshot', async () => {
-    const applier = new Applier(nobody);
+    const applier = new Applier(noopListener);
     for (const entry of [membershipEntry(1, 'add', 'a'), membershipEntry(2, 'update', 'x')])
       applier.apply(entry);
     const meta = { index: 2, term: 1, voters: ['a'] };
-    const snapshot = { meta, chunks: snapshotOf(applier) };
+    const snapshot = { meta, chunks: takeSnapshot(applier) };
     const storage = { save: () => Promise.resolve() };
 
     const state = await forceNewCluster(recoveredState({ snapshot }), storage, new RecordingLog());
@@ -192,7 +203,7 @@ describe('forced membership changes', () => {
   it('appends nothing for a sole member, and commits its entire log', () => {
     const entries = [membershipEntry(1, 'add', 'a'), membershipEntry(2, 'update', 'a')];
 
-    const { state, appended } = standalone(
+    const { state, appended } = toSingleMemberState(
       recoveredState({ entries, hardState: { term: 4, vote: undefined, commit: 1 } }),
     );
 

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { planJoin, refuseIfBootstrapped } from '../../src/bootstrap/join.js';
+import { planJoin, rejectIfBootstrapped } from '../../src/bootstrap/join.js';
 import { planNewCluster } from '../../src/bootstrap/plan.js';
 import { readConfig } from '../../src/config/config.js';
 import type { ServerConfig } from '../../src/config/config.js';
-import { fakeHttp } from '../support/fake-http.js';
+import { startFakeHttp } from '../support/fake-http.js';
 import type { FakeHttp } from '../support/fake-http.js';
 
 const dialMap = (host: string): string => host;
@@ -30,7 +30,7 @@ function joinConfig(initialCluster: string, ...args: readonly string[]): ServerC
 
 /** Starts a fake peer that lists the given members. IDs are sent as JSON numbers, which may exceed 2^53. */
 function startFakePeer(members: (url: string) => readonly object[]): Promise<FakeHttp> {
-  const server = fakeHttp(() => ({
+  const server = startFakeHttp(() => ({
     headers: { 'X-Etcd-Cluster-Id': 'abc' },
     body: body(),
   }));
@@ -153,7 +153,7 @@ describe('bootstrapping a member whose ID its peers already know', () => {
     );
     localId = plan.memberId;
 
-    await expect(refuseIfBootstrapped(plan, { dialMap })).rejects.toMatchObject({
+    await expect(rejectIfBootstrapped(plan, { dialMap })).rejects.toMatchObject({
       code: 'E_BOOTSTRAPPED_BEFORE',
       message: expect.stringContaining(`etcdctl member remove ${localId}`) as string,
     });
@@ -180,9 +180,9 @@ describe('bootstrapping a member whose ID its peers already know', () => {
       ['new', [localUrl]],
     ]);
 
-    await refuseIfBootstrapped(plan, { dialMap });
-    await refuseIfBootstrapped(planNewCluster(self, unreachableCluster, 't'), { dialMap });
+    await rejectIfBootstrapped(plan, { dialMap });
+    await rejectIfBootstrapped(planNewCluster(self, unreachableCluster, 't'), { dialMap });
 
-    expect(existingPeer.asked).toEqual(['GET /members']);
+    expect(existingPeer.requests).toEqual(['GET /members']);
   });
 });

@@ -3,11 +3,15 @@
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { RecordingLog, freePorts, startDns } from '@corral/kit/testing';
-import { sameAddresses, srvCluster, systemNames } from '@corral/server-kit/srv';
-import type { Names, SrvRecord } from '@corral/server-kit/srv';
+import {
+  resolveToSameAddresses,
+  discoverClusterBySrv,
+  createSystemResolver,
+} from '@corral/server-kit/srv';
+import type { DnsResolver, SrvRecord } from '@corral/server-kit/srv';
 import { startMember } from '../../src/server.js';
-import { form } from '../support/exchange.js';
-import { start, startOptions, temporaryDirectory } from '../support/member.js';
+import { sendForm } from '../support/exchange.js';
+import { startFromArgs, startOptions, temporaryDirectory } from '../support/member.js';
 
 const addresses: Readonly<Record<string, string>> = {
   'n1.example.com': '10.0.0.1',
@@ -16,7 +20,7 @@ const addresses: Readonly<Record<string, string>> = {
   'v6.example.com': 'fd00::1',
 };
 
-function fakeResolver(records: Readonly<Record<string, readonly SrvRecord[]>>): Names {
+function fakeResolver(records: Readonly<Record<string, readonly SrvRecord[]>>): DnsResolver {
   return {
     srv: (name) => {
       const srvRecords = records[name];
@@ -40,7 +44,7 @@ function resolveCluster(
   suffix?: string,
 ): Promise<Map<string, string[]>> {
   const domain = 'example.com';
-  return srvCluster({
+  return discoverClusterBySrv({
     domain,
     suffix,
     name: 'me',
@@ -166,7 +170,7 @@ describe('sameAddresses', () => {
     [['http://localhost:1'], ['http://127.0.0.1:1'], false],
     [['http://localhost:1'], ['http://localhost:1'], true],
   ])('compares %j with %j as %s', async (a, b, expected) => {
-    expect(await sameAddresses(a, b, fakeResolver({}))).toBe(expected);
+    expect(await resolveToSameAddresses(a, b, fakeResolver({}))).toBe(expected);
   });
 });
 
@@ -184,7 +188,7 @@ describe('-discovery-srv', () => {
       a: { 'a.herd.test': '127.0.0.1', 'b.herd.test': '127.0.0.1' },
     });
     const overrides = {
-      names: systemNames([dns.server]),
+      names: createSystemResolver([dns.server]),
       dialMap: (host: string): string => (host.endsWith('.herd.test') ? '127.0.0.1' : host),
     };
     const memberArgs = (name: string, i: number): string[] => {
@@ -208,10 +212,10 @@ describe('-discovery-srv', () => {
     };
 
     const members = await Promise.all([
-      start(memberArgs('x', 0), undefined, overrides),
-      start(memberArgs('y', 1), undefined, overrides),
+      startFromArgs(memberArgs('x', 0), undefined, overrides),
+      startFromArgs(memberArgs('y', 1), undefined, overrides),
     ]);
-    const putResponse = await form(members[0].clientUrls[0]!, 'PUT', '/v2/keys/k', 'value=1');
+    const putResponse = await sendForm(members[0].clientUrls[0]!, 'PUT', '/v2/keys/k', 'value=1');
     for (const member of members) await member.stop({ graceMs: 0 });
 
     expect(members[0].clusterId).toBe(members[1].clusterId);
@@ -235,7 +239,7 @@ describe('-discovery-srv', () => {
     ];
     const records = { '_etcd-server._tcp.example.com': [target('n1.example.com')] };
 
-    const promise = start([...args, ...listenArgs, ...advertiseArgs], undefined, {
+    const promise = startFromArgs([...args, ...listenArgs, ...advertiseArgs], undefined, {
       names: fakeResolver(records),
     });
 

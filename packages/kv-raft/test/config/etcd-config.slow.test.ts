@@ -2,13 +2,13 @@
 // honored, accepted with a notice, or rejected.
 import { spawnSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
-import { configFileOf } from '@corral/server-kit';
+import { findConfigFile } from '@corral/server-kit';
 import { readConfig } from '../../src/config/config.js';
 import type { ServerConfig } from '../../src/config/config.js';
 import { readConfigFile } from '../../src/config/config-file.js';
 import { etcd } from '../../src/config/flags.js';
 import type { V3Settings } from '../../src/config/v3-settings.js';
-import { cleanEnvironment, etcdFound } from '../support/programs.js';
+import { cleanEnvironment, hasEtcd } from '../support/programs.js';
 
 function parseConfig(args: readonly string[], file?: object): ServerConfig {
   const configFile = file && readConfigFile(etcd, 'etcd.yml', file);
@@ -228,7 +228,7 @@ describe('etcd flags', () => {
     expect([...result.initialCluster]).toEqual([['default', ['http://10.0.0.1:2380']]]);
   });
 
-  it.runIf(etcdFound)('covers every flag of the locally installed etcd', () => {
+  it.runIf(hasEtcd)('covers every flag of the locally installed etcd', () => {
     const { stdout } = spawnSync('etcd', ['--help'], { env: cleanEnvironment(), encoding: 'utf8' });
     const realFlags = [...stdout.matchAll(/^ {2}--([\w-]+)/gm)].map(([, name = '']) => name);
     const corralFlags = new Set(
@@ -288,10 +288,10 @@ describe('configuration file', () => {
   it('takes its path from a flag or a variable, and is not read for --version', () => {
     const variables = { ETCD_CONFIG_FILE: 'b' };
 
-    expect(configFileOf(etcd, ['--config-file', 'a'], variables)).toBe('a');
-    expect(configFileOf(etcd, ['--name=x'], variables)).toBe('b');
-    expect(configFileOf(etcd, ['--name=x'], {})).toBeUndefined();
-    expect(configFileOf(etcd, ['--version'], variables)).toBeUndefined();
+    expect(findConfigFile(etcd, ['--config-file', 'a'], variables)).toBe('a');
+    expect(findConfigFile(etcd, ['--name=x'], variables)).toBe('b');
+    expect(findConfigFile(etcd, ['--name=x'], {})).toBeUndefined();
+    expect(findConfigFile(etcd, ['--version'], variables)).toBeUndefined();
   });
 
   it.each([

@@ -1,6 +1,6 @@
 // Tests the validation of the settings that a cluster passes to its etcd members.
 import { describe, expect, it } from 'vitest';
-import { contradictionIn, judgeSetting, settingNamed } from '../../src/settings.js';
+import { findContradiction, checkSetting, resolveSettingName } from '../../src/settings.js';
 
 describe('a single setting', () => {
   it.each([
@@ -45,28 +45,28 @@ describe('a single setting', () => {
     ],
     ['feature-gates', 'SetMemberLocalAddr=true', { kind: 'wrong' }],
   ])('classifies %s=%s', (name, value, expected) => {
-    expect(judgeSetting(name, value, 'corral')).toMatchObject(expected);
+    expect(checkSetting(name, value, 'corral')).toMatchObject(expected);
   });
 
   it('classifies etcd’s flags as effective and Corral’s as ineffective for a real etcd', () => {
-    expect(judgeSetting('backend-batch-limit', '5', 'etcd')).toEqual({ kind: 'counts' });
-    expect(judgeSetting('watch-history', '5000', 'etcd')).toMatchObject({ kind: 'idle' });
+    expect(checkSetting('backend-batch-limit', '5', 'etcd')).toEqual({ kind: 'counts' });
+    expect(checkSetting('watch-history', '5000', 'etcd')).toMatchObject({ kind: 'idle' });
   });
 
   it.each(['max-txn-ops', '--max-txn-ops', 'ETCD_MAX_TXN_OPS'])(
     'recognizes the spelling %s',
     (text) => {
-      expect(settingNamed(text)).toBe('max-txn-ops');
+      expect(resolveSettingName(text)).toBe('max-txn-ops');
     },
   );
 
   it('keeps the former name of a renamed flag, which older etcd versions know', () => {
-    expect(settingNamed('ETCD_EXPERIMENTAL_MEMORY_MLOCK')).toBe('experimental-memory-mlock');
+    expect(resolveSettingName('ETCD_EXPERIMENTAL_MEMORY_MLOCK')).toBe('experimental-memory-mlock');
   });
 
   it('maps a variable to a flag name that contains capital letters', () => {
-    expect(settingNamed('ETCD_EXPERIMENTAL_GRPC_ADDR')).toBe('experimental-gRPC-addr');
-    expect(settingNamed('ETCD_QUOTA_BACKEND_BITES')).toBe('quota-backend-bites');
+    expect(resolveSettingName('ETCD_EXPERIMENTAL_GRPC_ADDR')).toBe('experimental-gRPC-addr');
+    expect(resolveSettingName('ETCD_QUOTA_BACKEND_BITES')).toBe('quota-backend-bites');
   });
 });
 
@@ -84,6 +84,6 @@ describe('conflicting settings', () => {
     // A member’s addresses are not checked, because they are filled in later.
     [{ ETCD_LISTEN_CLIENT_URLS: 'http://0.0.0.0:2379', ETCD_MAX_TXN_OPS: '5' }, undefined],
   ])('checks %j and reports %s', (variables, message) => {
-    expect(contradictionIn(new Map(Object.entries(variables)))).toBe(message);
+    expect(findContradiction(new Map(Object.entries(variables)))).toBe(message);
   });
 });

@@ -1,18 +1,18 @@
 // etcd-proxy replaces `etcd2 --proxy on`, so their command lines must stay in sync.
-import { etcdProxy } from '@corral/proxy';
+import { etcdProxyProgram } from '@corral/proxy';
 import { expect, it } from 'vitest';
 import { etcd2 } from '../../src/config/flags.js';
 
 it('gives etcd-proxy a subset of etcd2’s flags, with the same defaults except for two', () => {
   const etcd2Flags = new Map(etcd2.flags.map((flag) => [flag.name, flag]));
 
-  const unknownFlags = etcdProxy.flags.filter(({ name }) => !etcd2Flags.has(name));
-  const differingFlags = etcdProxy.flags.filter(({ name, kind, fallback, idle }) => {
+  const unknownFlags = etcdProxyProgram.flags.filter(({ name }) => !etcd2Flags.has(name));
+  const differingFlags = etcdProxyProgram.flags.filter(({ name, kind, fallback, idle }) => {
     const etcd2Flag = etcd2Flags.get(name);
     return idle === undefined && (etcd2Flag?.kind !== kind || etcd2Flag.fallback !== fallback);
   });
 
   expect(unknownFlags).toEqual([]);
   expect(differingFlags.map(({ name }) => name)).toEqual(['initial-cluster', 'proxy']);
-  expect(etcdProxy.version).toBe(etcd2.version);
+  expect(etcdProxyProgram.version).toBe(etcd2.version);
 });

@@ -4,14 +4,18 @@ import { join } from 'node:path';
 import { silentLogger } from '@corral/kit';
 import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { claimFolder } from '../../src/disk/claim.js';
+import { claimDirectory } from '../../src/disk/claim.js';
 import type { Claim } from '../../src/disk/claim.js';
-import { leaveDead, passing, withoutSockets } from '../support/holders.js';
+import { createStaleLock, runWithClock, disableSockets } from '../support/holders.js';
 import { systemError } from '../support/memory-disk.js';
-import { replace } from '../support/replace.js';
-import { temporaryFolder } from '../support/temporary-folder.js';
+import { replaceBuiltin } from '../support/replace.js';
+import { createTestDir } from '../support/temporary-folder.js';
 
-type Claimant = { readonly claim: Claim; readonly clock: ManualClock; readonly lost: unknown[] };
+type Claimant = {
+  readonly claim: Claim;
+  readonly clock: ManualClock;
+  readonly lostErrors: unknown[];
+};
 
 const prefix = '.corral-lock';
 
@@ -22,16 +26,10 @@ async function startClaimant(
 ): Promise<Claimant> {
   const [clock, lostErrors] = [new ManualClock(), [] as unknown[]];
   const onLost = (error: unknown): void => void lostErrors.push(error);
-  const claimPromise = claimFolder(prefix, {
-    folder: dir,
-    pid,
-    clock,
-    logger: silentLogger,
-    onLost,
-  });
-  const claim = await passing(clock, claimPromise, whileWaiting);
+  const claimPromise = claimDirectory(prefix, { dir, pid, clock, logger: silentLogger, onLost });
+  const claim = await runWithClock(clock, claimPromise, whileWaiting);
   onTestFinished(() => claim.release());
-  return { claim, clock, lost: lostErrors };
+  return { claim, clock, lostErrors };
 }
 
 function claimPath(dir: string): string {
@@ -45,32 +43,32 @@ describe('a holder that relies on heartbeats', () => {
     ['on its next write, before any timer fires', 0],
     ['on its next heartbeat', 2_000],
   ])('detects a takeover during a pause %s', async (_scenario, ms) => {
-    withoutSockets();
-    const dir = temporaryFolder();
+    disableSockets();
+    const dir = createTestDir();
     const paused = await startClaimant(dir);
     paused.claim.confirm();
     const successor = await startClaimant(dir);
 
     await paused.clock.advance(ms);
     // `confirm` must not rely on the clock, which may have been paused too.
-    expect(paused.lost).toHaveLength(ms === 0 ? 0 : 1);
+    expect(paused.lostErrors).toHaveLength(ms === 0 ? 0 : 1);
     expect(() => paused.claim.confirm()).toThrow('another process took over the directory');
     await paused.clock.advance(4_000);
 
-    expect(paused.lost).toMatchObject([{ code: 'E_DATA_DIR_LOCKED' }]);
+    expect(paused.lostErrors).toMatchObject([{ code: 'E_DATA_DIR_LOCKED' }]);
     paused.claim.release();
     expect(readdirSync(dir), 'the files of the successor').toHaveLength(2);
     await successor.clock.advance(10_000);
-    expect(successor.lost).toEqual([]);
+    expect(successor.lostErrors).toEqual([]);
     successor.claim.confirm();
   });
 
   it('keeps its claim while it is alive, even if some heartbeats fail', async () => {
-    withoutSockets();
-    const dir = temporaryFolder();
+    disableSockets();
+    const dir = createTestDir();
     const first = await startClaimant(dir);
     let failuresLeft = 2;
-    replace(fs, 'lutimesSync', (touch) => (...args) => {
+    replaceBuiltin(fs, 'lutimesSync', (touch) => (...args) => {
       failuresLeft -= 1;
       if (failuresLeft >= 0) throw systemError('ENOSPC', { kind: 'write', path: dir });
       touch(...args);
@@ -82,11 +80,11 @@ describe('a holder that relies on heartbeats', () => {
   });
 
   it('does not treat an unreadable claim as lost, and stops checking after release', async () => {
-    withoutSockets();
-    const dir = temporaryFolder();
+    disableSockets();
+    const dir = createTestDir();
     const first = await startClaimant(dir);
     let shouldFail = true;
-    replace(fs, 'readlinkSync', (read) => {
+    replaceBuiltin(fs, 'readlinkSync', (read) => {
       return ((path: string) => {
         if (shouldFail) throw systemError('EIO', { kind: 'create', path });
         return read(path);
@@ -99,13 +97,13 @@ describe('a holder that relies on heartbeats', () => {
     await startClaimant(dir);
     await first.clock.advance(10_000);
 
-    expect(first.lost).toEqual([]);
+    expect(first.lostErrors).toEqual([]);
   });
 });
 
 it('does not monitor the claim of a holder that has a socket marker', async () => {
-  const dir = temporaryFolder();
-  const { claim, clock, lost: lostErrors } = await startClaimant(dir);
+  const dir = createTestDir();
+  const { claim, clock, lostErrors } = await startClaimant(dir);
   rmSync(claimPath(dir));
 
   await clock.advance(10_000);
@@ -116,23 +114,23 @@ it('does not monitor the claim of a holder that has a socket marker', async () =
 
 describe('a directory whose holder was killed', () => {
   it('is rejected as in use while another process is taking it over', async () => {
-    const dir = temporaryFolder();
+    const dir = createTestDir();
     const successor = await startClaimant(dir, 8);
     const [marker = ''] = readdirSync(dir).filter((name) => name.endsWith('.socket'));
     successor.claim.confirm();
     rmSync(claimPath(dir));
-    symlinkSync(marker, join(dir, `${await leaveDead(dir)}.next`));
+    symlinkSync(marker, join(dir, `${await createStaleLock(dir)}.next`));
 
     await expect(startClaimant(dir)).rejects.toThrow(inUseMessage(8));
   });
 
   it('is rejected as in use if another process has just taken it over', async () => {
-    const dir = temporaryFolder();
+    const dir = createTestDir();
     await startClaimant(dir, 8);
     const [marker = ''] = readdirSync(dir).filter((name) => name.endsWith('.socket'));
     rmSync(claimPath(dir));
-    const takeoverPath = join(dir, `${await leaveDead(dir)}.next`);
-    replace(fs, 'symlinkSync', (link) => (target, path) => {
+    const takeoverPath = join(dir, `${await createStaleLock(dir)}.next`);
+    replaceBuiltin(fs, 'symlinkSync', (link) => (target, path) => {
       link(target, path);
       if (path !== takeoverPath) return;
       rmSync(claimPath(dir));
@@ -143,9 +141,9 @@ describe('a directory whose holder was killed', () => {
   });
 
   it('can be claimed while others concurrently remove the dead holder’s files', async () => {
-    const dir = temporaryFolder();
-    await leaveDead(dir);
-    replace(fs, 'rmSync', (remove) => (path, options) => {
+    const dir = createTestDir();
+    await createStaleLock(dir);
+    replaceBuiltin(fs, 'rmSync', (remove) => (path, options) => {
       remove(path, { force: true });
       remove(path, options);
     });
@@ -156,9 +154,9 @@ describe('a directory whose holder was killed', () => {
   });
 
   it('can be claimed if the old claim disappears before it is read', async () => {
-    const dir = temporaryFolder();
-    await leaveDead(dir);
-    replace(fs, 'readlinkSync', (read) => {
+    const dir = createTestDir();
+    await createStaleLock(dir);
+    replaceBuiltin(fs, 'readlinkSync', (read) => {
       return ((path: string) => {
         if (path === claimPath(dir)) rmSync(path, { force: true });
         return read(path);
@@ -173,7 +171,7 @@ describe('a file system without symlinks', () => {
   it.each(['EPERM', 'ENOTSUP', 'ENOSYS'])(
     'still allows only one holder when symlink fails with %s',
     async (errno) => {
-      const dir = temporaryFolder();
+      const dir = createTestDir();
       failFsCall('symlinkSync', errno);
       const first = await startClaimant(dir);
 
@@ -185,7 +183,7 @@ describe('a file system without symlinks', () => {
   );
 
   it('treats a claim file that a crash left empty as free', async () => {
-    const dir = temporaryFolder();
+    const dir = createTestDir();
     writeFileSync(claimPath(dir), '');
 
     await startClaimant(dir);
@@ -195,8 +193,8 @@ describe('a file system without symlinks', () => {
 it.each([['symlinkSync'], ['readlinkSync'], ['symlinkSync', 'writeFileSync']] as const)(
   'fails to claim a directory, and leaves no files behind, when %s fails',
   async (...calls) => {
-    const dir = temporaryFolder();
-    if (calls[0] === 'readlinkSync') await leaveDead(dir);
+    const dir = createTestDir();
+    if (calls[0] === 'readlinkSync') await createStaleLock(dir);
     const filesBefore = readdirSync(dir);
     for (const call of calls)
       failFsCall(call, calls.length > 1 && call === 'symlinkSync' ? 'ENOSYS' : 'EIO');
@@ -210,8 +208,8 @@ it.each([
   [0xef53, 'socket', 'one machine'],
   [0x6969, 'beats', 'several machines'],
 ])('on file system type %i, creates a .%s marker, which works across %s', async (type, suffix) => {
-  const dir = temporaryFolder();
-  replace(fs, 'statfsSync', () => (() => ({ type })) as never);
+  const dir = createTestDir();
+  replaceBuiltin(fs, 'statfsSync', () => (() => ({ type })) as never);
 
   await startClaimant(dir);
 
@@ -222,9 +220,9 @@ it.each([
   ['in this container', 'pid:[41]', 'process 7.'],
   ['in another container', 'pid:[42]', 'process 7 in another container or on another machine.'],
 ])('identifies a holder %s in the error message', async (_scenario, namespace, owner) => {
-  const dir = temporaryFolder();
+  const dir = createTestDir();
   let currentNamespace = 'pid:[41]';
-  replace(fs, 'readlinkSync', (read) => {
+  replaceBuiltin(fs, 'readlinkSync', (read) => {
     return ((path: string) =>
       path === '/proc/self/ns/pid' ? currentNamespace : read(path)) as typeof read;
   });
@@ -238,5 +236,5 @@ function failFsCall(call: 'symlinkSync' | 'readlinkSync' | 'writeFileSync', errn
   const fail = (path: string): never => {
     throw systemError(errno, { kind: 'create', path });
   };
-  replace(fs, call, () => fail as never);
+  replaceBuiltin(fs, call, () => fail as never);
 }

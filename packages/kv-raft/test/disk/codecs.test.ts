@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import {
   decodeEntries,
   encodeEntries,
-  placeOf,
+  readBlockRange,
   readUint64,
   rememberBlock,
   writeUint64,
@@ -15,12 +15,12 @@ import {
   decodeRequest,
   decodeV3Command,
   encodeRequest,
-  isRequest,
-  pathSetBelow,
+  isValidRequest,
+  readSetPathUnder,
   readRequestId,
 } from '../../src/disk/request-codec.js';
 import type { Request } from '../../src/disk/request-codec.js';
-import { codeOf } from '../support/code-of.js';
+import { thrownErrorCode } from '../support/code-of.js';
 import { entries, setEntry } from '../support/entries.js';
 
 const safeInteger = fc.nat({ max: Number.MAX_SAFE_INTEGER });
@@ -136,9 +136,9 @@ describe('entry blocks', () => {
     const bytes = Buffer.from(encodeEntries([command, ...entries(2, 2, 1)]));
     bytes.writeUInt8(kindByte, 12);
 
-    expect(codeOf(() => decodeEntries(bytes))).toBe('E_ENTRY_BLOCK');
+    expect(thrownErrorCode(() => decodeEntries(bytes))).toBe('E_ENTRY_BLOCK');
     expect(
-      codeOf(() => placeOf(bytes)),
+      thrownErrorCode(() => readBlockRange(bytes)),
       'without decoding the entries',
     ).toBe('E_ENTRY_BLOCK');
   });
@@ -150,15 +150,17 @@ describe('entry blocks', () => {
         const truncated = bytes.subarray(0, offset % bytes.length);
         bytes.writeUInt8(byte, offset % bytes.length);
 
-        expect(codeOf(() => decodeEntries(truncated))).toBe('E_ENTRY_BLOCK');
-        expect(['E_ENTRY_BLOCK', 'no error']).toContain(codeOf(() => decodeEntries(bytes)));
+        expect(thrownErrorCode(() => decodeEntries(truncated))).toBe('E_ENTRY_BLOCK');
+        expect(['E_ENTRY_BLOCK', 'no error']).toContain(
+          thrownErrorCode(() => decodeEntries(bytes)),
+        );
       }),
     );
   });
 
   it('rejects an empty entry list and numbers of 2^53 or more', () => {
-    expect(codeOf(() => encodeEntries([]))).toBe('E_ENTRY_BLOCK');
-    expect(codeOf(() => readUint64(Buffer.from('0020000000000000', 'hex'), 0))).toBe(
+    expect(thrownErrorCode(() => encodeEntries([]))).toBe('E_ENTRY_BLOCK');
+    expect(thrownErrorCode(() => readUint64(Buffer.from('0020000000000000', 'hex'), 0))).toBe(
       'E_ENTRY_BLOCK',
     );
     expect(readUint64(Buffer.from('001fffffffffffff', 'hex'), 0)).toBe(2 ** 53 - 1);
@@ -203,8 +205,10 @@ describe('request encoding', () => {
         const encoded = encodeRequest({ session: 1, sequence: 2, low: 1 }, original);
         const truncated = encoded.subarray(0, offset % encoded.length);
 
-        expect(isRequest(encoded)).toBe(true);
-        expect(isRequest(truncated)).toBe(codeOf(() => decodeRequest(truncated)) === 'no error');
+        expect(isValidRequest(encoded)).toBe(true);
+        expect(isValidRequest(truncated)).toBe(
+          thrownErrorCode(() => decodeRequest(truncated)) === 'no error',
+        );
       }),
     );
   });
@@ -219,8 +223,8 @@ describe('request encoding', () => {
     const encoded = encodeRequest({ session: 1, sequence: 2, low: 1 }, original);
     const truncations = Array.from(encoded, (_, offset) => encoded.subarray(0, offset));
 
-    expect(truncations.filter(isRequest)).toEqual([]);
-    expect(truncations.map((truncated) => codeOf(() => decodeRequest(truncated)))).toEqual(
+    expect(truncations.filter(isValidRequest)).toEqual([]);
+    expect(truncations.map((truncated) => thrownErrorCode(() => decodeRequest(truncated)))).toEqual(
       truncations.map(() => 'E_REQUEST_BYTES'),
     );
   });
@@ -232,7 +236,7 @@ describe('request encoding', () => {
     ];
     const view = new Uint8Array(encodeRequest(id, original));
 
-    expect([readRequestId(view), decodeRequest(view), isRequest(view)]).toEqual([
+    expect([readRequestId(view), decodeRequest(view), isValidRequest(view)]).toEqual([
       id,
       original,
       true,
@@ -244,26 +248,26 @@ describe('request encoding', () => {
     const bytes = encodeRequest({ session: 1, sequence: 2, low: 1 }, { kind: 'v3', ...command });
 
     expect(decodeV3Command(bytes)).toEqual(command);
-    expect([bytes, bytes.subarray(0, -50), bytes.subarray(0, -51)].map(isRequest)).toEqual([
+    expect([bytes, bytes.subarray(0, -50), bytes.subarray(0, -51)].map(isValidRequest)).toEqual([
       true,
       true,
       false,
     ]);
-    expect(codeOf(() => decodeV3Command(bytes.subarray(0, -51)))).toBe('E_REQUEST_BYTES');
-    expect(codeOf(() => decodeRequest(bytes))).toBe('E_REQUEST_BYTES');
+    expect(thrownErrorCode(() => decodeV3Command(bytes.subarray(0, -51)))).toBe('E_REQUEST_BYTES');
+    expect(thrownErrorCode(() => decodeRequest(bytes))).toBe('E_REQUEST_BYTES');
   });
 
   it('extracts the path of a set command only if it is under the given directory', () => {
     const id = { session: 1, sequence: 2, low: 1 };
     const content = { value: 'x', dir: false, expiration: undefined, refresh: false };
     const pathSetBy = (kind: 'set' | 'update', path: string): string | undefined =>
-      pathSetBelow(encodeRequest(id, { kind, path, ...content }), '/0/members');
+      readSetPathUnder(encodeRequest(id, { kind, path, ...content }), '/0/members');
 
     expect(pathSetBy('set', '/0/members/a/ä')).toBe('/0/members/a/ä');
     expect(pathSetBy('set', '/0/membership')).toBeUndefined();
     expect(pathSetBy('set', '/0')).toBeUndefined();
     expect(pathSetBy('update', '/0/members/a')).toBeUndefined();
-    expect(pathSetBelow(encodeRequest(id, { kind: 'barrier' }), '/0/members')).toBeUndefined();
+    expect(readSetPathUnder(encodeRequest(id, { kind: 'barrier' }), '/0/members')).toBeUndefined();
   });
 
   it('rejects invalid bytes with E_REQUEST_BYTES', () => {
@@ -271,17 +275,21 @@ describe('request encoding', () => {
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
         const unknownKind = Buffer.from([99, ...bytes]);
 
-        expect(codeOf(() => decodeRequest(unknownKind))).toBe('E_REQUEST_BYTES');
-        expect(isRequest(unknownKind)).toBe(false);
-        expect(['E_REQUEST_BYTES', 'no error']).toContain(codeOf(() => decodeRequest(bytes)));
+        expect(thrownErrorCode(() => decodeRequest(unknownKind))).toBe('E_REQUEST_BYTES');
+        expect(isValidRequest(unknownKind)).toBe(false);
+        expect(['E_REQUEST_BYTES', 'no error']).toContain(
+          thrownErrorCode(() => decodeRequest(bytes)),
+        );
       }),
     );
-    expect(codeOf(() => readRequestId(Buffer.alloc(10)))).toBe('E_REQUEST_BYTES');
-    expect(codeOf(() => decodeRequest(Buffer.alloc(60, 99).fill(0, 1)))).toBe('E_REQUEST_BYTES');
+    expect(thrownErrorCode(() => readRequestId(Buffer.alloc(10)))).toBe('E_REQUEST_BYTES');
+    expect(thrownErrorCode(() => decodeRequest(Buffer.alloc(60, 99).fill(0, 1)))).toBe(
+      'E_REQUEST_BYTES',
+    );
     const id = { session: 1, sequence: 2, low: 1 };
     const expire = encodeRequest(id, { kind: 'expire', now: 5 });
-    expect(codeOf(() => decodeV3Command(expire))).toBe('E_REQUEST_BYTES');
-    expect(isRequest(expire.fill(0xff, 9, 10)), 'a sequence number above 2^53').toBe(false);
+    expect(thrownErrorCode(() => decodeV3Command(expire))).toBe('E_REQUEST_BYTES');
+    expect(isValidRequest(expire.fill(0xff, 9, 10)), 'a sequence number above 2^53').toBe(false);
   });
 });
 

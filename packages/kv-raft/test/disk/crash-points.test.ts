@@ -6,10 +6,16 @@ import { seededPrng } from '@corral/kit';
 import type { HardState } from '@corral/raft';
 import { describe, expect, it } from 'vitest';
 import type { RecoveredState } from '../../src/disk/storage.js';
-import { entries, entry, hard, texts } from '../support/entries.js';
+import { entries, entry, makeHardState, formatEntries } from '../support/entries.js';
 import { MachineStopped, MemoryDisk } from '../support/memory-disk.js';
 import type { CrashKind } from '../support/memory-disk.js';
-import { create, open, save, snapshot, snapshotText } from '../support/members.js';
+import {
+  createStorage,
+  openStorage,
+  save,
+  saveSnapshot,
+  snapshotText,
+} from '../support/members.js';
 
 const lowRetention = { maxWals: 1, maxSnapshots: 2 };
 const longValue = 'x'.repeat(700);
@@ -21,32 +27,32 @@ type Step = {
   readonly snapshot: string | undefined;
 };
 
-type Run = { readonly asked: Step[]; acknowledged: number };
+type Run = { readonly requested: Step[]; acknowledged: number };
 
 /** Runs the script, recording each step when it is requested and when it is acknowledged. */
 async function runScript(disk: MemoryDisk, run: Run): Promise<void> {
-  const log: string[] = texts(entries(1, 3, 1));
-  let hardState = hard(1, 3);
+  const log: string[] = formatEntries(entries(1, 3, 1));
+  let hardState = makeHardState(1, 3);
   let snapshotContent: string | undefined;
   const step = async (updateExpected: () => void, perform: () => Promise<void>): Promise<void> => {
     updateExpected();
-    run.asked.push({ log: [...log], hardState, snapshot: snapshotContent });
+    run.requested.push({ log: [...log], hardState, snapshot: snapshotContent });
     await perform();
-    run.acknowledged = run.asked.length;
+    run.acknowledged = run.requested.length;
   };
   await step(
     () => undefined,
-    () => create(disk, { entries: entries(1, 3, 1), hardState }, lowRetention),
+    () => createStorage(disk, { entries: entries(1, 3, 1), hardState }, lowRetention),
   );
-  const { storage } = await open(disk, lowRetention);
+  const { storage } = await openStorage(disk, lowRetention);
   const append = (first: number, last: number, term: number, fill = ''): Promise<void> => {
     const batch = entries(first, last, term).map((original) =>
       fill === '' ? original : entry(original.index, term, fill),
     );
     return step(
       () => {
-        log.splice(first - 1, Infinity, ...texts(batch));
-        hardState = hard(term, hardState.commit, term > 1 ? 'b2' : undefined);
+        log.splice(first - 1, Infinity, ...formatEntries(batch));
+        hardState = makeHardState(term, hardState.commit, term > 1 ? 'b2' : undefined);
       },
       () => save(storage, [batch], hardState),
     );
@@ -56,17 +62,17 @@ async function runScript(disk: MemoryDisk, run: Run): Promise<void> {
   await append(6, 8, 2, longValue);
   await append(9, 11, 2, longValue);
   await step(
-    () => (hardState = hard(3, 11, 'a1')),
+    () => (hardState = makeHardState(3, 11, 'a1')),
     () => save(storage, [], hardState),
   );
   await step(
     () => (snapshotContent = 'own'),
-    () => snapshot(storage, { index: 6, term: 2 }, 'own'),
+    () => saveSnapshot(storage, { index: 6, term: 2 }, 'own'),
   );
   await append(12, 14, 3, longValue);
   await step(
     () => (snapshotContent = 'own again'),
-    () => snapshot(storage, { index: 13, term: 3 }, 'own again'),
+    () => saveSnapshot(storage, { index: 13, term: 3 }, 'own again'),
   );
   const meta = { index: 40, term: 4, voters: ['a1'] };
   const snapshotWriter = await storage.createSnapshot(meta);
@@ -76,7 +82,7 @@ async function runScript(disk: MemoryDisk, run: Run): Promise<void> {
     () => {
       snapshotContent = 'of the leader';
       log.splice(0, Infinity, ...Array<string>(40).fill('covered'));
-      hardState = hard(4, 40);
+      hardState = makeHardState(4, 40);
     },
     () => storage.save({ runs: [], hardState, installed: meta }),
   );
@@ -86,9 +92,9 @@ async function runScript(disk: MemoryDisk, run: Run): Promise<void> {
 
 /** Returns the 1-based numbers of the steps whose state matches `recovered`. */
 function findMatchingSteps(recovered: RecoveredState, run: Run): number[] {
-  const recoveredLog = texts(recovered.entries);
+  const recoveredLog = formatEntries(recovered.entries);
   const snapshotContent = snapshotText(recovered);
-  return run.asked.flatMap((step, i) => {
+  return run.requested.flatMap((step, i) => {
     const first = (recovered.entries[0]?.index ?? step.log.length + 1) - 1;
     const isSameLog = JSON.stringify(step.log.slice(first)) === JSON.stringify(recoveredLog);
     const { term, vote } = step.hardState;
@@ -99,14 +105,14 @@ function findMatchingSteps(recovered: RecoveredState, run: Run): number[] {
 
 async function countOperations(): Promise<number> {
   const disk = new MemoryDisk();
-  await runScript(disk, { asked: [], acknowledged: 0 });
+  await runScript(disk, { requested: [], acknowledged: 0 });
   return disk.operations.length;
 }
 
 /** Runs the script until the disk stops at `operation`, and returns the progress so far. */
 async function runUntilCrash(operation: number): Promise<{ disk: MemoryDisk; run: Run }> {
   const disk = new MemoryDisk();
-  const run: Run = { asked: [], acknowledged: 0 };
+  const run: Run = { requested: [], acknowledged: 0 };
   disk.stopAt(operation);
   await runScript(disk, run).catch((error: unknown) => {
     const cause = error instanceof Error ? (error.cause ?? error) : error;
@@ -121,7 +127,7 @@ async function checkRecovery(disk: MemoryDisk, run: Run, label: string): Promise
     expect(run.acknowledged, `${label}: no member exists, so no step may be acknowledged`).toBe(0);
     return;
   }
-  const { recovered, storage } = await open(disk, lowRetention);
+  const { recovered, storage } = await openStorage(disk, lowRetention);
   const matchingSteps = findMatchingSteps(recovered, run);
   const latestStep = Math.max(...matchingSteps);
   expect(matchingSteps, `${label}: the recovered state matches a requested step`).not.toEqual([]);
@@ -130,10 +136,10 @@ async function checkRecovery(disk: MemoryDisk, run: Run, label: string): Promise
   );
 
   const nextIndex = (recovered.entries.at(-1)?.index ?? recovered.snapshot?.meta.index ?? 0) + 1;
-  await save(storage, [[entry(nextIndex, 9, 'goes on')]], hard(9));
-  const reopened = await open(disk.crash({ kind: 'power' }), lowRetention);
-  expect(texts(reopened.recovered.entries), label).toEqual([
-    ...texts(recovered.entries),
+  await save(storage, [[entry(nextIndex, 9, 'goes on')]], makeHardState(9));
+  const reopened = await openStorage(disk.crash({ kind: 'power' }), lowRetention);
+  expect(formatEntries(reopened.recovered.entries), label).toEqual([
+    ...formatEntries(recovered.entries),
     `${nextIndex}.9 goes on`,
   ]);
 }
@@ -169,7 +175,7 @@ describe.each(crashKinds)('when %s', (_name, createCrash) => {
       for (let recoveryOperation = 1; recoveryOperation < 40; recoveryOperation += 1) {
         const recoveringDisk = crashedDisk.crash({ kind: 'process' });
         recoveringDisk.stopAt(recoveryOperation);
-        const openResult = await open(recoveringDisk, lowRetention).catch(
+        const openResult = await openStorage(recoveringDisk, lowRetention).catch(
           (error: unknown) => error,
         );
         const crashedAgain = recoveringDisk.crash(createCrash(operation * 100 + recoveryOperation));

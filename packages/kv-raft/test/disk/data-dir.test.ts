@@ -5,23 +5,30 @@ import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { createMember, inspectDataDir, lockDataDir, openMember } from '../../src/disk/data-dir.js';
 import { realDiskFs } from '../../src/disk/disk-fs.js';
-import { entries, entry, hard, identity, texts } from '../support/entries.js';
+import { entries, entry, makeHardState, identity, formatEntries } from '../support/entries.js';
 import { MemoryDisk, systemError } from '../support/memory-disk.js';
-import { create, open, openNew, options, save, snapshot } from '../support/members.js';
-import { replace } from '../support/replace.js';
-import { temporaryFolder } from '../support/temporary-folder.js';
+import {
+  createStorage,
+  openStorage,
+  openNewStorage,
+  dataDirOptions,
+  save,
+  saveSnapshot,
+} from '../support/members.js';
+import { replaceBuiltin } from '../support/replace.js';
+import { createTestDir } from '../support/temporary-folder.js';
 
 function lock(
   dataDir: string,
   pid = process.pid,
   logger = new RecordingLog(),
 ): { release(): void } {
-  return lockDataDir(options(realDiskFs, { dataDir, pid, logger }));
+  return lockDataDir(dataDirOptions(realDiskFs, { dataDir, pid, logger }));
 }
 
 describe('data directory', () => {
   it('is created with mode 0700', () => {
-    const dataDir = join(temporaryFolder(), 'a', 'b');
+    const dataDir = join(createTestDir(), 'a', 'b');
 
     const log = new RecordingLog();
 
@@ -32,7 +39,7 @@ describe('data directory', () => {
   });
 
   it('is rejected if another process holds it, naming that process', () => {
-    const dataDir = temporaryFolder();
+    const dataDir = createTestDir();
     lock(dataDir, process.ppid);
 
     expect(() => lock(dataDir)).toThrow(
@@ -44,15 +51,15 @@ describe('data directory', () => {
   });
 
   it('is rejected with the path and reason if it is not a directory', () => {
-    const file = join(temporaryFolder(), 'file');
+    const file = join(createTestDir(), 'file');
     writeFileSync(file, '');
 
     expect(() => inspectDataDir(file)).toThrow(`cannot access data directory ${file}: ENOTDIR`);
   });
 
   it('is rejected with the path and reason if the lock cannot be created', () => {
-    const dataDir = temporaryFolder();
-    replace(fs, 'linkSync', () => (_from, path) => {
+    const dataDir = createTestDir();
+    replaceBuiltin(fs, 'linkSync', () => (_from, path) => {
       throw systemError('EIO', { kind: 'create', path: String(path) });
     });
 
@@ -60,7 +67,7 @@ describe('data directory', () => {
   });
 
   it('causes a warning if other users can access it', () => {
-    const dataDir = temporaryFolder();
+    const dataDir = createTestDir();
     chmodSync(dataDir, 0o755);
     const log = new RecordingLog();
 
@@ -76,7 +83,7 @@ describe('data directory', () => {
   });
 
   it('is rejected with the path and reason if it cannot be created', () => {
-    const file = join(temporaryFolder(), 'file');
+    const file = join(createTestDir(), 'file');
     writeFileSync(file, '');
 
     const lockUnderFile = (): unknown => lock(join(file, 'data'));
@@ -91,14 +98,14 @@ describe('data directory', () => {
     [['proxy'], 'proxy'],
     [['member', 'proxy'], 'both'],
   ])('with entries %j is classified as %s', (names, content) => {
-    const dataDir = temporaryFolder();
+    const dataDir = createTestDir();
     for (const name of [...names, '.corral-lock.7', 'lost+found']) mkdirSync(join(dataDir, name));
 
     expect(inspectDataDir(dataDir)).toEqual({ content, foreign: ['lost+found'] });
   });
 
   it('counts as empty if it does not exist', () => {
-    expect(inspectDataDir(join(temporaryFolder(), 'missing'))).toEqual({
+    expect(inspectDataDir(join(createTestDir(), 'missing'))).toEqual({
       content: 'empty',
       foreign: [],
     });
@@ -107,32 +114,36 @@ describe('data directory', () => {
 
 describe('creating and opening a member', () => {
   it('persists entries in files with mode 0600', async () => {
-    const dataDir = temporaryFolder();
+    const dataDir = createTestDir();
 
-    await create(realDiskFs, { entries: entries(1, 2, 1), hardState: hard(1, 2) }, { dataDir });
+    await createStorage(
+      realDiskFs,
+      { entries: entries(1, 2, 1), hardState: makeHardState(1, 2) },
+      { dataDir },
+    );
 
-    const { recovered, storage } = await open(realDiskFs, { dataDir });
-    await save(storage, [entries(3, 4, 1)], hard(1, 2));
+    const { recovered, storage } = await openStorage(realDiskFs, { dataDir });
+    await save(storage, [entries(3, 4, 1)], makeHardState(1, 2));
     await storage.close();
-    expect(texts(recovered.entries)).toEqual(texts(entries(1, 2, 1)));
+    expect(formatEntries(recovered.entries)).toEqual(formatEntries(entries(1, 2, 1)));
     const walDir = join(dataDir, 'member', 'wal');
     for (const name of await realDiskFs.list(walDir)) {
       expect(statSync(join(walDir, name)).mode & 0o777, name).toBe(0o600);
     }
-    const reopened = await open(realDiskFs, { dataDir });
-    expect(texts(reopened.recovered.entries)).toEqual(texts(entries(1, 4, 1)));
+    const reopened = await openStorage(realDiskFs, { dataDir });
+    expect(formatEntries(reopened.recovered.entries)).toEqual(formatEntries(entries(1, 4, 1)));
     await reopened.storage.close();
   });
 
   it('starts over after an interrupted creation', async () => {
-    const dataDir = temporaryFolder();
+    const dataDir = createTestDir();
     mkdirSync(join(dataDir, 'member.tmp', 'wal'), { recursive: true });
     writeFileSync(join(dataDir, 'member.tmp', 'wal', 'rubbish'), 'rubbish');
 
-    await create(realDiskFs, {}, { dataDir });
+    await createStorage(realDiskFs, {}, { dataDir });
     expect(await realDiskFs.list(join(dataDir, 'member', 'wal'))).toHaveLength(1);
 
-    const { recovered, storage } = await open(realDiskFs, { dataDir });
+    const { recovered, storage } = await openStorage(realDiskFs, { dataDir });
     expect(recovered.entries).toEqual([]);
     await storage.close();
   });
@@ -141,7 +152,7 @@ describe('creating and opening a member', () => {
     const disk = new MemoryDisk();
     disk.failWith('ENOSPC', ({ kind }) => kind === 'write');
 
-    const promise = create(disk);
+    const promise = createStorage(disk);
 
     await expect(promise).rejects.toMatchObject({ code: 'E_DATA_DIR_ACCESS' });
     await expect(promise).rejects.toThrow('cannot create a member in data directory /data: ENOSPC');
@@ -150,22 +161,22 @@ describe('creating and opening a member', () => {
 
   it('fails without leaking open files if the log cannot be written', async () => {
     const disk = new MemoryDisk();
-    await create(disk);
+    await createStorage(disk);
     disk.failWith('EIO', ({ kind }) => kind === 'write');
 
-    await expect(open(disk)).rejects.toThrow('cannot read data directory /data: EIO');
+    await expect(openStorage(disk)).rejects.toThrow('cannot read data directory /data: EIO');
 
-    expect(disk.opened.size).toBe(0);
+    expect(disk.openFiles.size).toBe(0);
   });
 
   it('fails with the path and reason if the files cannot be read', async () => {
     const disk = new MemoryDisk();
-    await create(disk);
+    await createStorage(disk);
     disk.interceptRead = (path) => {
       throw systemError('EACCES', { kind: 'create', path });
     };
 
-    const promise = open(disk);
+    const promise = openStorage(disk);
 
     await expect(promise).rejects.toMatchObject({ code: 'E_DATA_DIR_ACCESS' });
     await expect(promise).rejects.toThrow('cannot read data directory /data: EACCES');
@@ -177,18 +188,18 @@ it('creates a member from a snapshot with v3 data, and records the required vers
   const chunks = ['{"format":2,"index":7}', 'state'].map((text) => Buffer.from(text));
   const meta = { index: 7, term: 2, voters: ['a1'] };
   const snapshot = { meta, chunks };
-  const member = { identity, hardState: hard(2, 7), snapshot, entries: entries(8, 9, 2) };
+  const member = { identity, hardState: makeHardState(2, 7), snapshot, entries: entries(8, 9, 2) };
 
-  await createMember(options(disk), member);
+  await createMember(dataDirOptions(disk), member);
 
-  expect(disk.opened.size).toBe(0);
+  expect(disk.openFiles.size).toBe(0);
   expect(disk.has('/data/needs-corral-0.2.0')).toBe(true);
   const log = disk.bytes('/data/member/wal/0000000000000000-0000000000000008.wal');
   expect(log.readUInt32BE(4), 'the segment format').toBe(2);
-  const { recovered } = await open(disk);
+  const { recovered } = await openStorage(disk);
   expect(recovered.snapshot?.meta).toEqual(meta);
   expect([...(recovered.snapshot?.chunks ?? [])]).toEqual(chunks);
-  expect(texts(recovered.entries)).toEqual(texts(entries(8, 9, 2)));
+  expect(formatEntries(recovered.entries)).toEqual(formatEntries(entries(8, 9, 2)));
 });
 
 it('does not require a newer version for a member created from a v2-only snapshot', async () => {
@@ -196,7 +207,12 @@ it('does not require a newer version for a member created from a v2-only snapsho
   const meta = { index: 7, term: 2, voters: ['a1'] };
   const snapshot = { meta, chunks: [Buffer.from('state')] };
 
-  await createMember(options(disk), { identity, hardState: hard(2, 7), snapshot, entries: [] });
+  await createMember(dataDirOptions(disk), {
+    identity,
+    hardState: makeHardState(2, 7),
+    snapshot,
+    entries: [],
+  });
 
   expect(await disk.list('/data')).toEqual(['member']);
 });
@@ -207,24 +223,24 @@ it.each([
 ])('creates a durable first segment of the exact size for a log with %s', async (_, log, size) => {
   const disk = new MemoryDisk();
 
-  await create(disk, { entries: log });
+  await createStorage(disk, { entries: log });
 
   const crashedDisk = disk.crash({ kind: 'power' });
   const { bytes, used } = await crashedDisk.readFile(
     '/data/member/wal/0000000000000000-0000000000000001.wal',
   );
   expect(bytes).toHaveLength(size ?? used);
-  const { recovered, storage } = await open(crashedDisk);
-  expect(texts(recovered.entries)).toEqual(texts(log));
+  const { recovered, storage } = await openStorage(crashedDisk);
+  expect(formatEntries(recovered.entries)).toEqual(formatEntries(log));
   expect(storage.stats.lastSavedIndex).toBe(log.length);
 });
 
 it('defaults to a small first segment, 8 MiB for the next and a 4 MiB reserve', async () => {
   const disk = new MemoryDisk();
-  const { segmentBytes: _, reserveBytes: _reserveBytes, ...defaultOptions } = options(disk);
+  const { segmentBytes: _, reserveBytes: _reserveBytes, ...defaultOptions } = dataDirOptions(disk);
   const clock = new ManualClock();
 
-  await createMember(defaultOptions, { identity, hardState: hard(0), entries: [] });
+  await createMember(defaultOptions, { identity, hardState: makeHardState(0), entries: [] });
   const { storage } = await openMember({ ...defaultOptions, clock }, () => undefined);
   await clock.advance(1_000);
   await storage.close();
@@ -237,18 +253,21 @@ it('defaults to a small first segment, 8 MiB for the next and a 4 MiB reserve', 
 });
 
 it('raises the recovered commit index to the snapshot index', async () => {
-  const { disk, storage } = await openNew({ entries: entries(1, 3, 1), hardState: hard(1, 1) });
-  await snapshot(storage, { index: 2, term: 1 }, 'state');
+  const { disk, storage } = await openNewStorage({
+    entries: entries(1, 3, 1),
+    hardState: makeHardState(1, 1),
+  });
+  await saveSnapshot(storage, { index: 2, term: 1 }, 'state');
 
-  expect((await open(disk)).recovered.hardState).toEqual(hard(1, 2));
+  expect((await openStorage(disk)).recovered.hardState).toEqual(makeHardState(1, 2));
 });
 
 it('waits for space when opening a member on a full disk, and warns only once', async () => {
   const disk = new MemoryDisk();
-  await create(disk);
+  await createStorage(disk);
   disk.failWith('ENOSPC', ({ kind }) => kind === 'write');
   const [clock, logger] = [new ManualClock(), new RecordingLog()];
-  const openPromise = open(disk, { clock, logger });
+  const openPromise = openStorage(disk, { clock, logger });
   await clock.advance(3_000);
 
   disk.intercept = () => undefined;
@@ -258,21 +277,21 @@ it('waits for space when opening a member on a full disk, and warns only once', 
   expect(logger.lines.map(({ message }) => message)).toEqual([
     'disk is full: the member will start when space is available',
   ]);
-  expect(disk.opened.size).toBe(0);
+  expect(disk.openFiles.size).toBe(0);
 });
 
 it('syncs a freshly copied log before relying on it', async () => {
   const disk = new MemoryDisk();
-  await create(disk, { entries: entries(1, 2, 1) });
+  await createStorage(disk, { entries: entries(1, 2, 1) });
   const path = '/data/member/wal/0000000000000000-0000000000000001.wal';
   await disk.copy(path, `${path}.copy`);
   await disk.rename(`${path}.copy`, path);
 
-  const { storage } = await open(disk);
-  await save(storage, [entries(3, 3, 1)], hard(1));
+  const { storage } = await openStorage(disk);
+  await save(storage, [entries(3, 3, 1)], makeHardState(1));
 
-  const { recovered } = await open(disk.crash({ kind: 'power' }));
-  expect(texts(recovered.entries)).toEqual(texts(entries(1, 3, 1)));
+  const { recovered } = await openStorage(disk.crash({ kind: 'power' }));
+  expect(formatEntries(recovered.entries)).toEqual(formatEntries(entries(1, 3, 1)));
 });
 
 it.each(['/data/member.tmp/wal', '/data', '/'])(
@@ -283,16 +302,16 @@ it.each(['/data/member.tmp/wal', '/data', '/'])(
       if (kind === 'syncDirectory' && path === dir) throw new Error('killed');
     };
     await expect(
-      create(disk, { entries: entries(1, 1, 1), hardState: hard(1, 1) }),
+      createStorage(disk, { entries: entries(1, 1, 1), hardState: makeHardState(1, 1) }),
     ).rejects.toThrow('killed');
     disk.intercept = () => undefined;
-    if (!disk.has('/data/member')) await create(disk, { entries: entries(1, 1, 1) });
-    const { storage } = await open(disk);
-    await save(storage, [entries(2, 3, 1)], hard(1, 3));
+    if (!disk.has('/data/member')) await createStorage(disk, { entries: entries(1, 1, 1) });
+    const { storage } = await openStorage(disk);
+    await save(storage, [entries(2, 3, 1)], makeHardState(1, 3));
 
-    const { recovered } = await open(disk.crash({ kind: 'power' }));
+    const { recovered } = await openStorage(disk.crash({ kind: 'power' }));
 
-    expect(texts(recovered.entries)).toEqual(texts(entries(1, 3, 1)));
+    expect(formatEntries(recovered.entries)).toEqual(formatEntries(entries(1, 3, 1)));
   },
 );
 
@@ -302,8 +321,8 @@ describe('a separate WAL directory', () => {
 
   it('holds the log, while the data directory holds everything else', async () => {
     const disk = new MemoryDisk();
-    await create(disk, { entries: entries(1, 2, 1) }, { walDir });
-    const { storage } = await open(disk, { walDir });
+    await createStorage(disk, { entries: entries(1, 2, 1) }, { walDir });
+    const { storage } = await openStorage(disk, { walDir });
     await storage.close();
 
     expect((await disk.list(walDir)).filter((name) => name.endsWith('.wal'))).toHaveLength(1);
@@ -318,15 +337,20 @@ describe('a separate WAL directory', () => {
     ['with different initial entries', false, { entries: entries(1, 3, 1) }],
   ])('is rejected and left intact if it has a log %s', async (_scenario, wasUsed, overrides) => {
     const disk = new MemoryDisk();
-    await create(disk, { entries: entries(1, 2, 1) }, { walDir });
-    const { storage } = await open(disk, { walDir });
-    if (wasUsed) await save(storage, [], hard(1, 0, 'b2'));
+    await createStorage(disk, { entries: entries(1, 2, 1) }, { walDir });
+    const { storage } = await openStorage(disk, { walDir });
+    if (wasUsed) await save(storage, [], makeHardState(1, 0, 'b2'));
     await storage.close();
     await disk.remove('/data');
     const bytesBefore = disk.bytes(path);
-    const member = { identity, hardState: hard(0), entries: entries(1, 2, 1), ...overrides };
+    const member = {
+      identity,
+      hardState: makeHardState(0),
+      entries: entries(1, 2, 1),
+      ...overrides,
+    };
 
-    const promise = createMember(options(disk, { walDir }), member);
+    const promise = createMember(dataDirOptions(disk, { walDir }), member);
 
     await expect(promise).rejects.toMatchObject({ code: 'E_WAL_FOREIGN' });
     await expect(promise).rejects.toThrow(
@@ -337,9 +361,9 @@ describe('a separate WAL directory', () => {
 
   it('is reused after an interrupted creation of the same member', async () => {
     const disk = new MemoryDisk();
-    const member = { identity, hardState: hard(1, 2), entries: entries(1, 2, 1) };
+    const member = { identity, hardState: makeHardState(1, 2), entries: entries(1, 2, 1) };
     disk.failWith('EIO', ({ kind }) => kind === 'rename' && disk.has(path));
-    await expect(createMember(options(disk, { walDir }), member)).rejects.toThrow('EIO');
+    await expect(createMember(dataDirOptions(disk, { walDir }), member)).rejects.toThrow('EIO');
     disk.intercept = () => undefined;
     await disk.makeDirectory('/logs/lost+found');
     // This time, the member starts from a snapshot.
@@ -350,10 +374,10 @@ describe('a separate WAL directory', () => {
       entries: entries(8, 9, 1),
     };
 
-    await createMember(options(disk, { walDir }), memberWithSnapshot);
+    await createMember(dataDirOptions(disk, { walDir }), memberWithSnapshot);
 
-    const { recovered } = await open(disk, { walDir });
-    expect(texts(recovered.entries)).toEqual(texts(entries(8, 9, 1)));
+    const { recovered } = await openStorage(disk, { walDir });
+    expect(formatEntries(recovered.entries)).toEqual(formatEntries(entries(8, 9, 1)));
     expect(disk.has('/logs/lost+found')).toBe(true);
   });
 
@@ -361,34 +385,41 @@ describe('a separate WAL directory', () => {
     const disk = new MemoryDisk();
     const meta = { index: 7, term: 1, voters: ['a1'] };
     const snapshot = { meta, chunks: [] };
-    const member = { identity, hardState: hard(1, 7), snapshot, entries: entries(8, 9, 1) };
-    await createMember(options(disk, { walDir }), member);
+    const member = {
+      identity,
+      hardState: makeHardState(1, 7),
+      snapshot,
+      entries: entries(8, 9, 1),
+    };
+    await createMember(dataDirOptions(disk, { walDir }), member);
     await disk.remove('/data');
 
-    await createMember(options(disk, { walDir }), member);
+    await createMember(dataDirOptions(disk, { walDir }), member);
 
-    const { recovered } = await open(disk, { walDir });
-    expect(texts(recovered.entries)).toEqual(texts(entries(8, 9, 1)));
+    const { recovered } = await openStorage(disk, { walDir });
+    expect(formatEntries(recovered.entries)).toEqual(formatEntries(entries(8, 9, 1)));
   });
 
   it('is rejected if its log has a torn tail, which shows that it was used', async () => {
     const disk = new MemoryDisk();
-    await create(disk, {}, { walDir });
+    await createStorage(disk, {}, { walDir });
     await disk.remove('/data');
     const bytes = disk.bytes(path);
     bytes[bytes.findLastIndex((byte) => byte !== 0) + 8] = 1;
 
-    await expect(create(disk, {}, { walDir })).rejects.toMatchObject({ code: 'E_WAL_FOREIGN' });
+    await expect(createStorage(disk, {}, { walDir })).rejects.toMatchObject({
+      code: 'E_WAL_FOREIGN',
+    });
   });
 
   it('is reused if creation failed before the first segment was renamed into place', async () => {
     const disk = new MemoryDisk();
     disk.failWith('EIO', ({ kind }) => kind === 'sync');
-    await expect(create(disk, {}, { walDir })).rejects.toThrow('EIO');
+    await expect(createStorage(disk, {}, { walDir })).rejects.toThrow('EIO');
     disk.intercept = () => undefined;
 
-    await create(disk, {}, { walDir });
+    await createStorage(disk, {}, { walDir });
 
-    expect((await open(disk, { walDir })).recovered.entries).toEqual([]);
+    expect((await openStorage(disk, { walDir })).recovered.entries).toEqual([]);
   });
 });

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { lockDirectory, lockName } from '../../src/disk/dir-lock.js';
 import { systemError } from '../support/memory-disk.js';
-import { replace } from '../support/replace.js';
-import { temporaryFolder } from '../support/temporary-folder.js';
+import { replaceBuiltin } from '../support/replace.js';
+import { createTestDir } from '../support/temporary-folder.js';
 
 /** The parent process, which outlives the test. */
 const livePid = process.ppid;
@@ -19,7 +19,7 @@ function readHolder(dir: string): Record<string, unknown> {
 
 /** Writes the lock that process `pid` would leave to the file `name`. */
 function writeLockFile(dir: string, name: string, pid: number, overrides: object = {}): void {
-  const scratchDir = temporaryFolder();
+  const scratchDir = createTestDir();
   lockDirectory(scratchDir, pid);
   writeFileSync(join(dir, name), JSON.stringify({ ...readHolder(scratchDir), ...overrides }));
 }
@@ -43,7 +43,7 @@ function expectLockRejected(dir: string, holderName = `process ${livePid}`): voi
 
 describe('lockDirectory', () => {
   it('rejects a second process, naming the holder, until the lock is released', () => {
-    const dir = temporaryFolder();
+    const dir = createTestDir();
     const first = lockDirectory(dir, livePid);
 
     expectLockRejected(dir);
@@ -60,7 +60,7 @@ describe('lockDirectory', () => {
   });
 
   it('does not release a lock that another process now holds', () => {
-    const dir = temporaryFolder();
+    const dir = createTestDir();
     const first = lockDirectory(dir, process.pid);
     writeLockFile(dir, lockName, livePid);
 
@@ -78,18 +78,18 @@ describe('lockDirectory', () => {
     ['whose PID has been reused', { startTime: '0' }],
     ['from before the last reboot', { bootId: 'another boot' }],
   ])('takes over a lock %s', (_scenario, overrides) => {
-    const dir = temporaryFolder();
+    const dir = createTestDir();
     writeLockFile(dir, lockName, process.pid, overrides);
 
     expectLockAcquired(dir);
   });
 
   it('takes over the lock of a zombie process', () => {
-    const dir = temporaryFolder();
+    const dir = createTestDir();
     lockDirectory(dir, livePid);
     const path = `/proc/${livePid}/stat`;
     const zombieStat = readFileSync(path, 'utf8').replace(/\) \w /, ') Z ');
-    replace(fs, 'readFileSync', (read) => {
+    replaceBuiltin(fs, 'readFileSync', (read) => {
       return ((...args: Parameters<typeof read>) =>
         args[0] === path ? zombieStat : read(...args)) as typeof read;
     });
@@ -101,7 +101,7 @@ describe('lockDirectory', () => {
     ['partially written', '{"pid":'],
     ['complete', JSON.stringify({ pid: deadPid, startTime: '1', bootId: '' })],
   ])('recovers from a crash during a takeover that left %s files', (_scenario, content) => {
-    const dir = temporaryFolder();
+    const dir = createTestDir();
     for (const name of [lockName, takeoverName, `${lockName}.${process.pid}`]) {
       writeFileSync(join(dir, name), content);
     }
@@ -110,7 +110,7 @@ describe('lockDirectory', () => {
   });
 
   it('rejects while another process is taking over the lock', () => {
-    const dir = temporaryFolder();
+    const dir = createTestDir();
     writeLockFile(dir, lockName, deadPid);
     writeLockFile(dir, takeoverName, livePid);
 
@@ -120,10 +120,10 @@ describe('lockDirectory', () => {
   it.each([lockName, takeoverName])(
     'acquires the lock even if %s disappears during the takeover',
     (name) => {
-      const dir = temporaryFolder();
+      const dir = createTestDir();
       writeLockFile(dir, lockName, process.pid, { pid: deadPid });
       writeLockFile(dir, takeoverName, process.pid, { pid: deadPid });
-      replace(fs, 'rmSync', (remove) => (path, options) => {
+      replaceBuiltin(fs, 'rmSync', (remove) => (path, options) => {
         if (path === join(dir, name)) remove(path, { force: true });
         remove(path, options);
       });
@@ -142,10 +142,10 @@ describe('lockDirectory', () => {
     ],
     ['creates the takeover guard', takeoverName, livePid, `process ${livePid}`],
   ])('loses a takeover race to a process that first %s', (_scenario, name, pid, holderName) => {
-    const dir = temporaryFolder();
+    const dir = createTestDir();
     for (const fileName of [lockName, name])
       writeLockFile(dir, fileName, process.pid, { pid: deadPid });
-    replace(fs, 'rmSync', (remove) => (path, options) => {
+    replaceBuiltin(fs, 'rmSync', (remove) => (path, options) => {
       remove(path, options);
       if (path !== join(dir, name)) return;
       if (pid === undefined) writeFileSync(path, '');
@@ -161,11 +161,11 @@ describe('lockDirectory on a limited file system', () => {
     const fail = (): never => {
       throw systemError(errno, { kind: 'create', path: lockName });
     };
-    replace(fs, call, () => fail);
+    replaceBuiltin(fs, call, () => fail);
   }
 
   it.each(['EPERM', 'ENOTSUP', 'ENOSYS'])('works without hard links (%s)', (errno) => {
-    const dir = temporaryFolder();
+    const dir = createTestDir();
     failFsCall('linkSync', errno);
     const first = lockDirectory(dir, livePid);
 
@@ -175,7 +175,7 @@ describe('lockDirectory on a limited file system', () => {
   });
 
   it('proceeds without a lock file on a full disk, but respects an existing holder', () => {
-    const [freeDir, heldDir] = [temporaryFolder(), temporaryFolder()];
+    const [freeDir, heldDir] = [createTestDir(), createTestDir()];
     lockDirectory(heldDir, livePid);
     failFsCall('writeFileSync', 'ENOSPC');
 
@@ -188,7 +188,7 @@ describe('lockDirectory on a limited file system', () => {
   it.each(['linkSync', 'writeFileSync'] as const)(
     'fails and leaves no files behind when %s fails',
     (call) => {
-      const dir = temporaryFolder();
+      const dir = createTestDir();
       failFsCall(call, 'EIO');
 
       expect(() => lockDirectory(dir, process.pid)).toThrow('EIO');

@@ -3,8 +3,8 @@ import fs, { readFileSync, readdirSync, readlinkSync, truncateSync, writeFileSyn
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { realDiskFs } from '../../src/disk/disk-fs.js';
-import { replace } from '../support/replace.js';
-import { temporaryFolder } from '../support/temporary-folder.js';
+import { replaceBuiltin } from '../support/replace.js';
+import { createTestDir } from '../support/temporary-folder.js';
 
 const mebibyte = 1024 * 1024;
 /** `readFile` scans for the end of the content in chunks of this size. */
@@ -21,7 +21,7 @@ it.each([
 ])(
   'reads a file with %s and reports its length without trailing zeros',
   async (_scenario, size, nonZeroOffsets) => {
-    const path = join(temporaryFolder(), 'file');
+    const path = join(createTestDir(), 'file');
     const content = Buffer.alloc(size);
     for (const position of nonZeroOffsets) content[position] = 7;
     writeFileSync(path, content);
@@ -39,12 +39,12 @@ it.each([
 ])(
   'reads all available bytes of a file that %s',
   async (_scenario, remainingBytes, bytesPerCallMax) => {
-    const path = join(temporaryFolder(), 'file');
+    const path = join(createTestDir(), 'file');
     const content = Buffer.from(
       Array.from({ length: 3 * scanChunkBytes }, (_, i) => 1 + (i % 251)),
     );
     writeFileSync(path, content);
-    replace(fs.promises, 'open', (open) => async (...args) => {
+    replaceBuiltin(fs.promises, 'open', (open) => async (...args) => {
       const handle = await open(...args);
       const [stat, read] = [handle.stat.bind(handle), handle.read.bind(handle)];
       const statThenTruncate = async (): Promise<fs.Stats> => {
@@ -69,7 +69,7 @@ it.each([
 );
 
 it('writes and reads at explicit positions, and returns fewer bytes at the end of a file', async () => {
-  const path = join(temporaryFolder(), 'file');
+  const path = join(createTestDir(), 'file');
   const file = await realDiskFs.open(path, 'create');
   onTestFinished(() => file.close());
 
@@ -87,7 +87,7 @@ it('writes and reads at explicit positions, and returns fewer bytes at the end o
 });
 
 it('leaks no file descriptors when reading or syncing', async () => {
-  const dir = temporaryFolder();
+  const dir = createTestDir();
   const path = join(dir, 'file');
   writeFileSync(path, 'content');
 
@@ -110,7 +110,7 @@ it.each([
   ['fails a write if the disk accepts no bytes', 0, 'nothing could be written'],
   ['fails a write if the disk returns an error', new Error('EIO'), 'EIO'],
 ])('%s', async (_scenario, bytesPerCallMax, outcome) => {
-  const path = join(temporaryFolder(), 'file');
+  const path = join(createTestDir(), 'file');
   const file = await realDiskFs.open(path, 'create');
   onTestFinished(() => file.close());
   type WriteCallback = (error: Error | null, written: number) => void;
@@ -124,7 +124,7 @@ it.each([
     else
       callback(null, fs.writeSync(fd, bytes, offset, Math.min(length, bytesPerCallMax), position));
   };
-  replace(fs, 'write', () => write as never);
+  replaceBuiltin(fs, 'write', () => write as never);
 
   const writePromise = file.writeAt(Buffer.from('all of it'), 2);
 
@@ -134,7 +134,7 @@ it.each([
 });
 
 it('copies a file and reports whether it exists', async () => {
-  const [source, destination] = ['from', 'to'].map((name) => join(temporaryFolder(), name)) as [
+  const [source, destination] = ['from', 'to'].map((name) => join(createTestDir(), name)) as [
     string,
     string,
   ];

@@ -3,17 +3,17 @@ import { ManualClock } from '@corral/kit/testing';
 import { expect, it, vi } from 'vitest';
 import { openMember } from '../../src/disk/data-dir.js';
 import { parseSnapshotName } from '../../src/disk/snapshots.js';
-import { entries, entry, hard } from '../support/entries.js';
+import { entries, entry, makeHardState } from '../support/entries.js';
 import { MemoryDisk } from '../support/memory-disk.js';
 import {
-  create,
-  open,
-  openNew,
-  options,
+  createStorage,
+  openStorage,
+  openNewStorage,
+  dataDirOptions,
   save,
-  snapFolder,
-  snapshot,
-  walFolder,
+  snapDir,
+  saveSnapshot,
+  walDir,
 } from '../support/members.js';
 
 it.each([
@@ -21,18 +21,18 @@ it.each([
   ['at least two', 1, [6, 8, 9]],
   ['three', 3, [4, 6, 8, 9]],
 ])('retains %s committed snapshots when purging', async (_, maxSnapshots, expectedIndexes) => {
-  const { disk, storage } = await openNew({}, { maxSnapshots });
-  await save(storage, [entries(1, 10, 1)], hard(1, 10));
-  for (const index of [2, 4, 6]) await snapshot(storage, { index, term: 1 }, 'state');
-  await disk.makeDirectory(`${snapFolder}/2.snap.broken`);
+  const { disk, storage } = await openNewStorage({}, { maxSnapshots });
+  await save(storage, [entries(1, 10, 1)], makeHardState(1, 10));
+  for (const index of [2, 4, 6]) await saveSnapshot(storage, { index, term: 1 }, 'state');
+  await disk.makeDirectory(`${snapDir}/2.snap.broken`);
   // Two received snapshots: 7 is superseded before it is installed, while 9 may still be installed.
   for (const index of [7, 9]) {
     await (await storage.createSnapshot({ index, term: 1, voters: ['a1'] })).finish();
   }
 
-  await snapshot(storage, { index: 8, term: 1 }, 'state');
+  await saveSnapshot(storage, { index: 8, term: 1 }, 'state');
 
-  const names = await disk.list(snapFolder);
+  const names = await disk.list(snapDir);
   expect(names.flatMap((name) => parseSnapshotName(name)?.index ?? []).sort()).toEqual(
     expectedIndexes,
   );
@@ -40,15 +40,15 @@ it.each([
 
 it('reports a full disk and a failure to listeners that register later', async () => {
   const disk = new MemoryDisk();
-  await create(disk);
+  await createStorage(disk);
   const clock = new ManualClock();
-  const { storage } = await open(disk, { clock });
+  const { storage } = await openStorage(disk, { clock });
   disk.failWith('ENOSPC', ({ kind, path }) => kind === 'write' && path.endsWith('next.tmp'));
   await clock.advance(1_000);
   const onSpace = vi.fn<(state: string) => void>();
   storage.onSpace(onSpace);
   disk.failWith('EIO', ({ kind }) => kind === 'write');
-  await expect(save(storage, [entries(1, 1, 1)], hard(1))).rejects.toThrow('EIO');
+  await expect(save(storage, [entries(1, 1, 1)], makeHardState(1))).rejects.toThrow('EIO');
   const onFailure = vi.fn<(error: unknown) => void>();
   storage.onFailure(onFailure);
 
@@ -58,9 +58,9 @@ it('reports a full disk and a failure to listeners that register later', async (
 
 it('recreates the reserve only once there is space again', async () => {
   const disk = new MemoryDisk();
-  await create(disk);
+  await createStorage(disk);
   const clock = new ManualClock();
-  const { storage } = await open(disk, { clock });
+  const { storage } = await openStorage(disk, { clock });
   await clock.advance(1_000);
   const reservePath = '/data/member/reserve';
   expect(disk.has(reservePath)).toBe(true);
@@ -76,27 +76,27 @@ it('recreates the reserve only once there is space again', async () => {
 });
 
 it('retains the last five segments even if snapshots cover them', async () => {
-  const { disk, storage } = await openNew();
+  const { disk, storage } = await openNewStorage();
   for (let index = 1; index <= 9; index += 1) {
-    await save(storage, [[entry(index, 1, 'x'.repeat(3_000))]], hard(1, index));
+    await save(storage, [[entry(index, 1, 'x'.repeat(3_000))]], makeHardState(1, index));
   }
 
-  for (const index of [8, 9]) await snapshot(storage, { index, term: 1 }, 'state');
+  for (const index of [8, 9]) await saveSnapshot(storage, { index, term: 1 }, 'state');
 
-  expect((await disk.list(walFolder)).filter((name) => name.endsWith('.wal'))).toHaveLength(5);
+  expect((await disk.list(walDir)).filter((name) => name.endsWith('.wal'))).toHaveLength(5);
 });
 
 it('releases the data directory after closing its files, and stops its timers', async () => {
   const disk = new MemoryDisk();
-  await create(disk);
-  const previous = await open(disk);
-  await save(previous.storage, [entries(1, 1, 1)], hard(1));
-  await snapshot(previous.storage, { index: 1, term: 1 }, 'state');
+  await createStorage(disk);
+  const previous = await openStorage(disk);
+  await save(previous.storage, [entries(1, 1, 1)], makeHardState(1));
+  await saveSnapshot(previous.storage, { index: 1, term: 1 }, 'state');
   await previous.storage.close();
   const clock = new ManualClock();
   const openFilesAtRelease: number[] = [];
-  const release = (): void => void openFilesAtRelease.push(disk.opened.size);
-  const { storage } = await openMember(options(disk, { clock }), release);
+  const release = (): void => void openFilesAtRelease.push(disk.openFiles.size);
+  const { storage } = await openMember(dataDirOptions(disk, { clock }), release);
   await clock.advance(1_000);
 
   await storage.close();
@@ -106,11 +106,11 @@ it('releases the data directory after closing its files, and stops its timers', 
 });
 
 it('writes a local and a received copy of the same snapshot concurrently', async () => {
-  const { disk, storage } = await openNew();
+  const { disk, storage } = await openNewStorage();
   const meta = { index: 1, term: 1, voters: ['a1'] };
   const writers = [await storage.createSnapshot(meta), await storage.createSnapshot(meta)];
 
   for (const writer of writers) await writer.finish();
 
-  expect(await disk.list(snapFolder)).toHaveLength(1);
+  expect(await disk.list(snapDir)).toHaveLength(1);
 });

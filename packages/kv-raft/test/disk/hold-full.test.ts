@@ -12,12 +12,12 @@ import { join } from 'node:path';
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import { expect, it, vi } from 'vitest';
 import { realDiskFs } from '../../src/disk/disk-fs.js';
-import { holdDataDir } from '../../src/disk/hold.js';
-import { passing, withoutSockets } from '../support/holders.js';
+import { acquireDataDir } from '../../src/disk/hold.js';
+import { runWithClock, disableSockets } from '../support/holders.js';
 import { systemError } from '../support/memory-disk.js';
-import { options } from '../support/members.js';
-import { replace } from '../support/replace.js';
-import { temporaryFolder } from '../support/temporary-folder.js';
+import { dataDirOptions } from '../support/members.js';
+import { replaceBuiltin } from '../support/replace.js';
+import { createTestDir } from '../support/temporary-folder.js';
 
 /** Limits `dir` to its current number of files until the test ends. The test can change the returned `filesMax`. */
 function limitFileCount(dir: string): { filesMax: number } {
@@ -26,15 +26,15 @@ function limitFileCount(dir: string): { filesMax: number } {
     if (readdirSync(dir, { recursive: true }).length < quota.filesMax) return;
     throw systemError('ENOSPC', { kind: 'create', path: dir });
   };
-  replace(fs, 'writeFileSync', (write) => (...args) => {
+  replaceBuiltin(fs, 'writeFileSync', (write) => (...args) => {
     checkQuota();
     write(...args);
   });
-  replace(fs, 'symlinkSync', (link) => (...args) => {
+  replaceBuiltin(fs, 'symlinkSync', (link) => (...args) => {
     checkQuota();
     link(...args);
   });
-  withoutSockets();
+  disableSockets();
   return quota;
 }
 
@@ -42,7 +42,7 @@ const markerName = '.corral-lock.7.1.dead.beats';
 
 /** Creates a data directory with the files that a killed member leaves behind. */
 function createKilledMemberDir(): string {
-  const dataDir = temporaryFolder();
+  const dataDir = createTestDir();
   mkdirSync(join(dataDir, 'member'));
   writeFileSync(join(dataDir, 'member', 'reserve'), '');
   writeFileSync(join(dataDir, markerName), '');
@@ -52,9 +52,9 @@ function createKilledMemberDir(): string {
 
 type StartResult = {
   /** How many "disk is full" warnings were logged. */
-  readonly told: number;
+  readonly warningCount: number;
   /** How many times the member slept for about a second before retrying. */
-  readonly rests: number;
+  readonly retryCount: number;
 };
 
 async function startMember(
@@ -63,18 +63,23 @@ async function startMember(
 ): Promise<StartResult> {
   const [clock, log] = [new ManualClock(), new RecordingLog()];
   const sleep = vi.spyOn(clock, 'sleep');
-  const acquirePromise = holdDataDir(options(realDiskFs, { dataDir, clock, logger: log }));
+  const acquirePromise = acquireDataDir(
+    dataDirOptions(realDiskFs, { dataDir, clock, logger: log }),
+  );
   const countWarnings = (): number =>
     log.lines.filter(({ message }) => message.startsWith('disk is full')).length;
-  (await passing(clock, acquirePromise, () => whileWaiting?.(countWarnings()))).release();
-  return { told: countWarnings(), rests: sleep.mock.calls.filter(([ms]) => ms > 900).length };
+  (await runWithClock(clock, acquirePromise, () => whileWaiting?.(countWarnings()))).release();
+  return {
+    warningCount: countWarnings(),
+    retryCount: sleep.mock.calls.filter(([ms]) => ms > 900).length,
+  };
 }
 
 it('restarts a killed member by freeing its stale liveness marker and the reserve', async () => {
   const dataDir = createKilledMemberDir();
   limitFileCount(dataDir);
 
-  expect(await startMember(dataDir)).toEqual({ told: 0, rests: 0 });
+  expect(await startMember(dataDir)).toEqual({ warningCount: 0, retryCount: 0 });
 
   expect(existsSync(join(dataDir, 'member', 'reserve'))).toBe(false);
 });
@@ -88,7 +93,7 @@ it.each([
   const quota = limitFileCount(dataDir);
   let polls = 0;
 
-  const { told: warningCount, rests: retryCount } = await startMember(dataDir, (warningsSoFar) => {
+  const { warningCount, retryCount } = await startMember(dataDir, (warningsSoFar) => {
     quota.filesMax = (polls += warningsSoFar) < 20 ? 1 : Infinity;
   });
 
@@ -110,7 +115,7 @@ it('does not remove the liveness marker of a live member', async () => {
 });
 
 it('rejects a new member when the disk is full', async () => {
-  const dataDir = temporaryFolder();
+  const dataDir = createTestDir();
   limitFileCount(dataDir);
 
   await expect(startMember(dataDir)).rejects.toThrow(
@@ -120,7 +125,7 @@ it('rejects a new member when the disk is full', async () => {
 
 it('rejects an existing member on any error other than a full disk', async () => {
   const dataDir = createKilledMemberDir();
-  replace(fs, 'symlinkSync', () => (_target, path) => {
+  replaceBuiltin(fs, 'symlinkSync', () => (_target, path) => {
     throw systemError('EIO', { kind: 'create', path: String(path) });
   });
 

@@ -7,25 +7,25 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import type { DataDirOptions } from '../../src/disk/data-dir.js';
 import { lockDirectory } from '../../src/disk/dir-lock.js';
 import { realDiskFs } from '../../src/disk/disk-fs.js';
-import { holdDataDir } from '../../src/disk/hold.js';
-import { leaveDead, passing, withoutSockets } from '../support/holders.js';
-import { options } from '../support/members.js';
-import { replace } from '../support/replace.js';
-import { temporaryFolder } from '../support/temporary-folder.js';
+import { acquireDataDir } from '../../src/disk/hold.js';
+import { createStaleLock, runWithClock, disableSockets } from '../support/holders.js';
+import { dataDirOptions } from '../support/members.js';
+import { replaceBuiltin } from '../support/replace.js';
+import { createTestDir } from '../support/temporary-folder.js';
 
-type DirLock = Awaited<ReturnType<typeof holdDataDir>>;
+type DirLock = Awaited<ReturnType<typeof acquireDataDir>>;
 
 const lockedError = { code: 'E_DATA_DIR_LOCKED' };
 
 async function acquire(dataDir: string, overrides: Partial<DataDirOptions> = {}): Promise<DirLock> {
-  const lock = await holdDataDir(options(realDiskFs, { dataDir, ...overrides }));
+  const lock = await acquireDataDir(dataDirOptions(realDiskFs, { dataDir, ...overrides }));
   onTestFinished(() => lock.release());
   return lock;
 }
 
 describe('locking a data directory', () => {
   it('allows one holder at a time, and ignores a repeated release', async () => {
-    const dataDir = temporaryFolder();
+    const dataDir = createTestDir();
     const first = await acquire(dataDir);
 
     await expect(acquire(dataDir)).rejects.toMatchObject(lockedError);
@@ -41,8 +41,8 @@ describe('locking a data directory', () => {
 
   it('grants a killed holder’s directory to exactly one of ten concurrent processes', async () => {
     for (let round = 0; round < 20; round += 1) {
-      const dataDir = temporaryFolder();
-      await leaveDead(dataDir, `round${round}`);
+      const dataDir = createTestDir();
+      await createStaleLock(dataDir, `round${round}`);
 
       const results = await Promise.allSettled(Array.from({ length: 10 }, () => acquire(dataDir)));
 
@@ -54,8 +54,8 @@ describe('locking a data directory', () => {
   });
 
   it('succeeds if another process was killed during a takeover', async () => {
-    const dataDir = temporaryFolder();
-    const marker = await leaveDead(dataDir);
+    const dataDir = createTestDir();
+    const marker = await createStaleLock(dataDir);
     symlinkSync('.corral-lock.8.1.second.socket', join(dataDir, `${marker}.next`));
 
     const lock = await acquire(dataDir);
@@ -65,7 +65,7 @@ describe('locking a data directory', () => {
   });
 
   it('uses a socket marker even if the path is too long for a socket address', async () => {
-    const dataDir = join(temporaryFolder(), 'long'.repeat(30), 'name'.repeat(30));
+    const dataDir = join(createTestDir(), 'long'.repeat(30), 'name'.repeat(30));
     const first = await acquire(dataDir);
 
     expect(readdirSync(dataDir).some((name) => name.endsWith('.socket'))).toBe(true);
@@ -76,14 +76,14 @@ describe('locking a data directory', () => {
   });
 
   it('keeps a directory with a long path open only while its socket needs it', async () => {
-    const dataDir = join(temporaryFolder(), 'long'.repeat(30));
+    const dataDir = join(createTestDir(), 'long'.repeat(30));
     const openFds = new Set<number>();
-    replace(fs, 'openSync', (original) => (...args) => {
+    replaceBuiltin(fs, 'openSync', (original) => (...args) => {
       const fd = original(...args);
       if (args[0] === dataDir) openFds.add(fd);
       return fd;
     });
-    replace(fs, 'closeSync', (original) => (fd) => {
+    replaceBuiltin(fs, 'closeSync', (original) => (fd) => {
       original(fd);
       openFds.delete(fd);
     });
@@ -92,19 +92,19 @@ describe('locking a data directory', () => {
     first.release();
     expect(openFds.size).toBe(0);
 
-    withoutSockets();
+    disableSockets();
     await acquire(dataDir);
 
     expect(openFds.size).toBe(0);
   });
 
   it('fails `confirm` once another process has taken over the WAL directory', async () => {
-    withoutSockets();
-    const [firstDir, secondDir, walDir] = [temporaryFolder(), temporaryFolder(), temporaryFolder()];
+    disableSockets();
+    const [firstDir, secondDir, walDir] = [createTestDir(), createTestDir(), createTestDir()];
     const paused = await acquire(firstDir, { walDir });
     paused.confirm();
     const clock = new ManualClock();
-    await passing(clock, acquire(secondDir, { walDir, clock }));
+    await runWithClock(clock, acquire(secondDir, { walDir, clock }));
 
     expect(() => paused.confirm()).toThrow(
       `no longer holds the lock on the data directory ${walDir}`,
@@ -112,7 +112,7 @@ describe('locking a data directory', () => {
   });
 
   it('rejects a WAL directory that another member uses, and releases the data directory', async () => {
-    const [firstDir, secondDir, walDir] = [temporaryFolder(), temporaryFolder(), temporaryFolder()];
+    const [firstDir, secondDir, walDir] = [createTestDir(), createTestDir(), createTestDir()];
     await acquire(firstDir, { walDir });
 
     await expect(acquire(secondDir, { walDir })).rejects.toThrow(`${walDir} is in use by process`);
@@ -124,7 +124,7 @@ describe('locking a data directory', () => {
 
 describe('compatibility with older versions that only know the PID lock', () => {
   it('excludes an older member, and is excluded by one', async () => {
-    const dataDir = temporaryFolder();
+    const dataDir = createTestDir();
     const legacyLock = lockDirectory(dataDir, process.pid);
 
     await expect(acquire(dataDir)).rejects.toMatchObject(lockedError);
@@ -140,13 +140,13 @@ describe('locking a data directory on a network file system', () => {
     sendsHeartbeat: boolean,
     logger = new RecordingLog(),
   ): Promise<DirLock> {
-    const dataDir = temporaryFolder();
+    const dataDir = createTestDir();
     const marker = join(dataDir, '.corral-lock.7.1.far.beats');
     writeFileSync(marker, '');
     symlinkSync('.corral-lock.7.1.far.beats', join(dataDir, '.corral-lock.holder'));
     const clock = new ManualClock();
     let ms = 0;
-    return passing(clock, acquire(dataDir, { clock, logger }), () => {
+    return runWithClock(clock, acquire(dataDir, { clock, logger }), () => {
       if (sendsHeartbeat && ms === 5_000) utimesSync(marker, 1, 1);
       ms += 250;
     });
@@ -162,7 +162,7 @@ describe('locking a data directory on a network file system', () => {
   });
 
   it('succeeds as soon as the holder’s liveness marker is removed', async () => {
-    const dataDir = temporaryFolder();
+    const dataDir = createTestDir();
     const marker = join(dataDir, '.corral-lock.7.1.far.beats');
     symlinkSync('.corral-lock.7.1.far.beats', join(dataDir, '.corral-lock.holder'));
     const clock = new ManualClock();

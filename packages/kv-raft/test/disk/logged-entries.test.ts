@@ -15,7 +15,7 @@ it('matches a plain array under random overwrites and resets', () => {
     for (let term = 1; term <= 20; term += 1) {
       if (prng.below(10) === 0) {
         baseIndex = logged.lastIndex + prng.below(5);
-        logged.restart(baseIndex);
+        logged.reset(baseIndex);
         model = [];
       }
       const lastIndex = model.at(-1)?.index ?? baseIndex;
@@ -59,7 +59,7 @@ it('omits entries that a conflict or a snapshot replaced', () => {
   logged.add(encodeEntries(entries(2, 4, 2)));
   expect(logged.after(0)).toEqual([...entries(1, 1, 1), ...entries(2, 4, 2)]);
 
-  logged.restart(3);
+  logged.reset(3);
   expect(logged.after(0)).toEqual([]);
   logged.add(encodeEntries(entries(4, 4, 3)));
   expect(logged.after(0)).toEqual(entries(4, 4, 3));
@@ -72,7 +72,7 @@ it('rejects a block that would leave a gap', () => {
 
   expect(() => logged.add(encodeEntries(entries(11, 11, 1)))).toThrow('entry 11 does not follow 9');
   expect(logged.lastIndex).toBe(9);
-  logged.restart(20);
+  logged.reset(20);
   expect(() => logged.add(encodeEntries(entries(22, 22, 1)))).toThrow('does not follow 20');
 });
 

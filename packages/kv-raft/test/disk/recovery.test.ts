@@ -3,37 +3,45 @@ import { crc32 } from 'node:zlib';
 import { RecordingLog } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { encodeMarker, encodeRecord, readRecord, recordType } from '../../src/disk/record.js';
-import { decodeSegmentHead, encodeSegmentHead, parseSegmentName } from '../../src/disk/segment.js';
+import {
+  decodeSegmentHeader,
+  encodeSegmentHeader,
+  parseSegmentName,
+} from '../../src/disk/segment.js';
 import { createSnapshotFile } from '../../src/disk/snapshots.js';
-import { entries, entry, hard, identity, texts } from '../support/entries.js';
+import { entries, entry, makeHardState, identity, formatEntries } from '../support/entries.js';
 import { MachineStopped, MemoryDisk, sectorBytes, systemError } from '../support/memory-disk.js';
 import {
-  create,
-  open,
-  openNew,
+  createStorage,
+  openStorage,
+  openNewStorage,
   save,
-  snapshot,
+  saveSnapshot,
   snapshotText,
-  walFolder,
-  snapFolder,
+  walDir,
+  snapDir,
 } from '../support/members.js';
-import { lastIn, recordsIn, roomIn, segments } from '../support/segments.js';
+import { lastSegment, findRecords, maxTextBytes, listSegments } from '../support/segments.js';
 
 /**
  * Creates a log of five acknowledged batches in one segment. An `unclean` log has no closing record
  * after the last batch.
  */
 async function createSmallLog(shutdown: 'clean' | 'unclean' = 'clean'): Promise<MemoryDisk> {
-  const { disk, storage } = await openNew({ entries: entries(1, 2, 1), hardState: hard(1, 2) });
-  for (let i = 3; i <= 6; i += 1) await save(storage, [[entry(i, 1)]], hard(1, i - 1));
+  const { disk, storage } = await openNewStorage({
+    entries: entries(1, 2, 1),
+    hardState: makeHardState(1, 2),
+  });
+  for (let i = 3; i <= 6; i += 1) await save(storage, [[entry(i, 1)]], makeHardState(1, i - 1));
   if (shutdown === 'clean') await storage.close();
   return disk.crash({ kind: 'process' });
 }
 
 /** Creates a log that spans several segments. */
 async function createLongLog(text = 'x'): Promise<MemoryDisk> {
-  const { disk, storage } = await openNew();
-  for (let i = 1; i <= 24; i += 1) await save(storage, [[entry(i, 1, text.repeat(500))]], hard(1));
+  const { disk, storage } = await openNewStorage();
+  for (let i = 1; i <= 24; i += 1)
+    await save(storage, [[entry(i, 1, text.repeat(500))]], makeHardState(1));
   await storage.close();
   return disk.crash({ kind: 'process' });
 }
@@ -47,12 +55,12 @@ function flipBit(disk: MemoryDisk, path: string, offset: number): void {
 describe('a torn tail', () => {
   it('is cleared at any tear offset in the last batch, without losing earlier entries', async () => {
     const disk = new MemoryDisk();
-    await create(disk, { entries: entries(1, 2, 1), hardState: hard(1, 2) });
-    const first = await open(disk);
-    await save(first.storage, [[entry(3, 1)]], hard(1, 2));
-    await save(first.storage, [[entry(4, 1, 'torn'.repeat(75))]], hard(1, 3));
-    const [name] = await segments(disk);
-    const lastRecord = recordsIn(disk, name ?? '').at(-1);
+    await createStorage(disk, { entries: entries(1, 2, 1), hardState: makeHardState(1, 2) });
+    const first = await openStorage(disk);
+    await save(first.storage, [[entry(3, 1)]], makeHardState(1, 2));
+    await save(first.storage, [[entry(4, 1, 'torn'.repeat(75))]], makeHardState(1, 3));
+    const [name] = await listSegments(disk);
+    const lastRecord = findRecords(disk, name ?? '').at(-1);
     const original = Buffer.from(disk.bytes(lastRecord?.path ?? ''));
     const { offset = 0, end = 0, path = '' } = lastRecord ?? {};
     const triedOffsets: number[] = [];
@@ -64,8 +72,10 @@ describe('a torn tail', () => {
       // If the record itself ends in zeros, it is still complete.
       if (bytes.equals(original)) continue;
       tornDisk.overwrite(path, bytes);
-      const { recovered } = await open(tornDisk);
-      expect(texts(recovered.entries), `cut at ${cutOffset}`).toEqual(texts(entries(1, 3, 1)));
+      const { recovered } = await openStorage(tornDisk);
+      expect(formatEntries(recovered.entries), `cut at ${cutOffset}`).toEqual(
+        formatEntries(entries(1, 3, 1)),
+      );
       triedOffsets.push(cutOffset);
     }
 
@@ -73,12 +83,12 @@ describe('a torn tail', () => {
   });
 
   it('is cleared whichever of its sectors reached the disk', async () => {
-    const { disk, storage } = await openNew();
-    await save(storage, [[entry(1, 1)]], hard(1));
-    const [name = ''] = await segments(disk);
-    const before = Buffer.from(disk.bytes(`${walFolder}/${name}`));
-    await save(storage, [[entry(2, 1, 'torn'.repeat(500))]], hard(1));
-    const { offset, end, path } = recordsIn(disk, name).at(-1) ?? { offset: 0, end: 0, path: '' };
+    const { disk, storage } = await openNewStorage();
+    await save(storage, [[entry(1, 1)]], makeHardState(1));
+    const [name = ''] = await listSegments(disk);
+    const before = Buffer.from(disk.bytes(`${walDir}/${name}`));
+    await save(storage, [[entry(2, 1, 'torn'.repeat(500))]], makeHardState(1));
+    const { offset, end, path } = findRecords(disk, name).at(-1) ?? { offset: 0, end: 0, path: '' };
     const after = Buffer.from(disk.bytes(path));
     const firstSector = Math.floor(offset / sectorBytes);
     const sectors = Math.ceil(end / sectorBytes) - firstSector;
@@ -93,8 +103,8 @@ describe('a torn tail', () => {
       }
       const tornDisk = disk.crash({ kind: 'process' });
       tornDisk.overwrite(path, bytes);
-      const { recovered } = await open(tornDisk);
-      expect(texts(recovered.entries), `sectors ${sectorMask.toString(2)}`).toEqual([
+      const { recovered } = await openStorage(tornDisk);
+      expect(formatEntries(recovered.entries), `sectors ${sectorMask.toString(2)}`).toEqual([
         '1.1 entry 1 of term 1',
       ]);
     }
@@ -103,27 +113,27 @@ describe('a torn tail', () => {
   });
 
   it('is zeroed starting at its first byte', async () => {
-    const { disk, storage } = await openNew();
-    await save(storage, [[entry(1, 1)]], hard(1));
-    const { path, end } = recordsIn(disk, await lastIn(disk)).at(-1) ?? { path: '', end: 0 };
+    const { disk, storage } = await openNewStorage();
+    await save(storage, [[entry(1, 1)]], makeHardState(1));
+    const { path, end } = findRecords(disk, await lastSegment(disk)).at(-1) ?? { path: '', end: 0 };
     const tornDisk = disk.crash({ kind: 'process' });
     tornDisk.bytes(path).fill(0xff, end, end + 3);
 
-    await open(tornDisk);
+    await openStorage(tornDisk);
 
     expect([...tornDisk.bytes(path).subarray(end, end + 4)]).toEqual([0, 0, 0, 0]);
-    expect(tornDisk.opened.size, 'only the last segment is open').toBe(1);
+    expect(tornDisk.openFiles.size, 'only the last segment is open').toBe(1);
   });
 
   it('is backed up, logged as a warning, and overwritten by later records', async () => {
     const disk = await createSmallLog('unclean');
-    const [name = ''] = await segments(disk);
-    const { offset, path } = recordsIn(disk, name).at(-1) ?? { offset: 0, path: '' };
+    const [name = ''] = await listSegments(disk);
+    const { offset, path } = findRecords(disk, name).at(-1) ?? { offset: 0, path: '' };
     const tornBytes = Buffer.from(disk.bytes(path)).fill(0, offset + 40);
     disk.overwrite(path, tornBytes);
     const log = new RecordingLog();
 
-    const { recovered, storage } = await open(disk, { logger: log });
+    const { recovered, storage } = await openStorage(disk, { logger: log });
     expect(
       disk
         .bytes(path)
@@ -131,9 +141,9 @@ describe('a torn tail', () => {
         .every((byte) => byte === 0),
     ).toBe(true);
     const secondLog = new RecordingLog();
-    await open(disk.crash({ kind: 'power' }), { logger: secondLog });
+    await openStorage(disk.crash({ kind: 'power' }), { logger: secondLog });
     expect(secondLog.lines, 'the torn tail must not reappear').toEqual([]);
-    await save(storage, [[entry(6, 2, 'written over')]], hard(2));
+    await save(storage, [[entry(6, 2, 'written over')]], makeHardState(2));
     await storage.close();
 
     const warning = log.lines.find(({ message }) => message.includes('incomplete record'));
@@ -141,45 +151,45 @@ describe('a torn tail', () => {
     expect(warning?.fields).toEqual({ path, offset, bytes, copy: `${path}.broken` });
     expect(disk.bytes(`${path}.broken`).equals(tornBytes)).toBe(true);
     expect(recovered.entries.at(-1)?.index).toBe(5);
-    const reopened = await open(disk.crash({ kind: 'power' }));
-    expect(texts(reopened.recovered.entries).at(-1)).toBe('6.2 written over');
+    const reopened = await openStorage(disk.crash({ kind: 'power' }));
+    expect(formatEntries(reopened.recovered.entries).at(-1)).toBe('6.2 written over');
   });
 });
 
 it('ignores a torn tail that reappears after the log has moved to the next segment', async () => {
   const disk = await createLongLog();
-  const [first = ''] = await segments(disk);
-  const { end = 0, path = '' } = recordsIn(disk, first).at(-1) ?? {};
+  const [first = ''] = await listSegments(disk);
+  const { end = 0, path = '' } = findRecords(disk, first).at(-1) ?? {};
   const bytes = Buffer.from(disk.bytes(path));
   expect(bytes.length).toBeGreaterThan(end + 100);
   bytes.fill(0x5a, end + 20);
   disk.overwrite(path, bytes);
 
-  const { recovered } = await open(disk);
+  const { recovered } = await openStorage(disk);
 
   expect(recovered.entries.at(-1)?.index).toBe(24);
 });
 
 describe('WAL corruption', () => {
   it('is detected by a later valid record, even if the term exceeds the sequence number', async () => {
-    const { disk, storage } = await openNew();
-    for (const i of [1, 2, 3]) await save(storage, [[entry(i, 90)]], hard(90));
+    const { disk, storage } = await openNewStorage();
+    for (const i of [1, 2, 3]) await save(storage, [[entry(i, 90)]], makeHardState(90));
     const crashedDisk = disk.crash({ kind: 'process' });
-    const { path, offset } = recordsIn(crashedDisk, await lastIn(crashedDisk)).at(-2)!;
+    const { path, offset } = findRecords(crashedDisk, await lastSegment(crashedDisk)).at(-2)!;
     flipBit(crashedDisk, path, offset + 20);
 
-    await expect(open(crashedDisk)).rejects.toThrow('and a valid record follows');
+    await expect(openStorage(crashedDisk)).rejects.toThrow('and a valid record follows');
   });
 
   it('is detected in a truncated file unless only zeros are missing', async () => {
     const disk = await createSmallLog('unclean');
-    const [name = ''] = await segments(disk);
-    const { end, path } = recordsIn(disk, name).at(-1) ?? { end: 0, path: '' };
+    const [name = ''] = await listSegments(disk);
+    const { end, path } = findRecords(disk, name).at(-1) ?? { end: 0, path: '' };
     const original = Buffer.from(disk.bytes(path));
-    const openTruncated = (size: number): ReturnType<typeof open> => {
+    const openTruncated = (size: number): ReturnType<typeof openStorage> => {
       const truncatedDisk = disk.crash({ kind: 'process' });
       truncatedDisk.overwrite(path, original.subarray(0, size));
-      return open(truncatedDisk);
+      return openStorage(truncatedDisk);
     };
 
     for (const size of [end + 5, original.length - 1]) {
@@ -200,19 +210,19 @@ describe('WAL corruption', () => {
   ])(
     'is detected if a full %s segment loses the last byte of its last record',
     async (_, firstEntryBytes) => {
-      const { disk, storage } = await openNew({}, { segmentBytes: 8192 });
-      await save(storage, [[entry(1, 1, 'x'.repeat(firstEntryBytes))]], hard(1));
-      await save(storage, [[entry(2, 1)]], hard(1));
-      await save(storage, [[entry(3, 1, '')]], hard(1));
-      const name = await lastIn(disk);
-      const path = `${walFolder}/${name}`;
-      await save(storage, [[entry(4, 1, 'x'.repeat(roomIn(disk, name)))]], hard(1));
+      const { disk, storage } = await openNewStorage({}, { segmentBytes: 8192 });
+      await save(storage, [[entry(1, 1, 'x'.repeat(firstEntryBytes))]], makeHardState(1));
+      await save(storage, [[entry(2, 1)]], makeHardState(1));
+      await save(storage, [[entry(3, 1, '')]], makeHardState(1));
+      const name = await lastSegment(disk);
+      const path = `${walDir}/${name}`;
+      await save(storage, [[entry(4, 1, 'x'.repeat(maxTextBytes(disk, name)))]], makeHardState(1));
       const original = disk.bytes(path);
-      expect(recordsIn(disk, name).at(-1)?.end).toBe(original.length);
+      expect(findRecords(disk, name).at(-1)?.end).toBe(original.length);
 
       disk.overwrite(path, original.subarray(0, -1));
 
-      await expect(open(disk)).rejects.toThrow(
+      await expect(openStorage(disk)).rejects.toThrow(
         `it is truncated: its original size was ${original.length} bytes`,
       );
     },
@@ -220,8 +230,8 @@ describe('WAL corruption', () => {
 
   it('is detected in any byte of a cleanly closed log, and prevents startup', async () => {
     const disk = await createSmallLog('clean');
-    const [name = ''] = await segments(disk);
-    const records = recordsIn(disk, name).slice(0, -1);
+    const [name = ''] = await listSegments(disk);
+    const records = findRecords(disk, name).slice(0, -1);
     expect(records.length).toBe(5);
 
     for (const { path, offset, end } of records) {
@@ -229,7 +239,7 @@ describe('WAL corruption', () => {
         const corruptDisk = disk.crash({ kind: 'process' });
         flipBit(corruptDisk, path, position);
         const before = Buffer.from(corruptDisk.bytes(path));
-        await expect(open(corruptDisk), `byte ${position}`).rejects.toMatchObject({
+        await expect(openStorage(corruptDisk), `byte ${position}`).rejects.toMatchObject({
           code: 'E_WAL_DAMAGED',
           details: { path, offset },
         });
@@ -240,11 +250,11 @@ describe('WAL corruption', () => {
 
   it('is reported with the file, offset, last readable entry and recovery advice', async () => {
     const disk = await createSmallLog();
-    const [name = ''] = await segments(disk);
-    const third = recordsIn(disk, name)[2];
+    const [name = ''] = await listSegments(disk);
+    const third = findRecords(disk, name)[2];
     flipBit(disk, third?.path ?? '', (third?.offset ?? 0) + 30);
 
-    const openPromise = open(disk);
+    const openPromise = openStorage(disk);
 
     await expect(openPromise).rejects.toThrow(
       `${third?.path ?? ''} is damaged at offset ${third?.offset ?? 0}: the record there is damaged`,
@@ -260,12 +270,12 @@ describe('WAL corruption', () => {
     'in record %i is proven by the valid record after it',
     async (recordIndex) => {
       const disk = await createSmallLog();
-      const [name = ''] = await segments(disk);
-      const records = recordsIn(disk, name);
+      const [name = ''] = await listSegments(disk);
+      const records = findRecords(disk, name);
       const { path = '', offset = 0 } = records[recordIndex] ?? {};
       flipBit(disk, path, offset + 30);
 
-      await expect(open(disk)).rejects.toThrow(
+      await expect(openStorage(disk)).rejects.toThrow(
         `damaged at offset ${offset}: the record there is damaged, and a valid record follows at offset ` +
           `${records[recordIndex + 1]?.offset}.`,
       );
@@ -274,68 +284,68 @@ describe('WAL corruption', () => {
 
   it('in the last record of a killed member is treated as a torn tail', async () => {
     const disk = await createSmallLog('unclean');
-    const [name = ''] = await segments(disk);
-    const last = recordsIn(disk, name).at(-1);
+    const [name = ''] = await listSegments(disk);
+    const last = findRecords(disk, name).at(-1);
     flipBit(disk, last?.path ?? '', (last?.end ?? 0) - 6);
 
-    const { recovered } = await open(disk);
+    const { recovered } = await openStorage(disk);
 
     expect(recovered.entries.at(-1)?.index).toBe(5);
   });
 
   it('in a segment before the last is never treated as a torn tail', async () => {
     const disk = await createLongLog();
-    const [first = ''] = await segments(disk);
-    const last = recordsIn(disk, first).at(-1);
+    const [first = ''] = await listSegments(disk);
+    const last = findRecords(disk, first).at(-1);
     flipBit(disk, last?.path ?? '', (last?.end ?? 0) - 6);
 
-    await expect(open(disk)).rejects.toThrow(
-      `${walFolder}/${first} is damaged at offset ${last?.offset}: the record there is damaged. Entries`,
+    await expect(openStorage(disk)).rejects.toThrow(
+      `${walDir}/${first} is damaged at offset ${last?.offset}: the record there is damaged. Entries`,
     );
   });
 
   it('in the only record of a segment is never treated as a torn tail', async () => {
-    const { disk } = await openNew({ entries: entries(1, 2, 1) });
-    const [name = ''] = await segments(disk);
-    flipBit(disk, `${walFolder}/${name}`, 100);
+    const { disk } = await openNewStorage({ entries: entries(1, 2, 1) });
+    const [name = ''] = await listSegments(disk);
+    flipBit(disk, `${walDir}/${name}`, 100);
 
-    await expect(open(disk)).rejects.toThrow('its first record is missing');
+    await expect(openStorage(disk)).rejects.toThrow('its first record is missing');
   });
 
   it('is reported for a missing segment', async () => {
     const disk = await createLongLog();
-    const names = await segments(disk);
-    await disk.remove(`${walFolder}/${names[1] ?? ''}`);
+    const names = await listSegments(disk);
+    await disk.remove(`${walDir}/${names[1] ?? ''}`);
 
-    await expect(open(disk)).rejects.toThrow(
-      `a segment is missing in ${walFolder} between ${names[0] ?? ''} and ${names[2] ?? ''}`,
+    await expect(openStorage(disk)).rejects.toThrow(
+      `a segment is missing in ${walDir} between ${names[0] ?? ''} and ${names[2] ?? ''}`,
     );
   });
 
   it('is reported for a segment that was overwritten by another', async () => {
     const disk = await createLongLog();
-    const [first = '', second = ''] = await segments(disk);
-    disk.overwrite(`${walFolder}/${second}`, disk.bytes(`${walFolder}/${first}`));
+    const [first = '', second = ''] = await listSegments(disk);
+    disk.overwrite(`${walDir}/${second}`, disk.bytes(`${walDir}/${first}`));
 
-    await expect(open(disk)).rejects.toThrow(`its original name was ${first}`);
+    await expect(openStorage(disk)).rejects.toThrow(`its original name was ${first}`);
   });
 
   it('is reported for a segment from a different history of the log', async () => {
     const disk = await createLongLog();
-    const [, second = ''] = await segments(disk);
-    const path = `${walFolder}/${second}`;
+    const [, second = ''] = await listSegments(disk);
+    const path = `${walDir}/${second}`;
     disk.overwrite(path, (await createLongLog('y')).bytes(path));
 
-    await expect(open(disk)).rejects.toThrow(
+    await expect(openStorage(disk)).rejects.toThrow(
       `${path} is damaged at offset 0: it does not continue the previous segment`,
     );
   });
 
   it('is reported for a WAL directory without segments', async () => {
     const disk = await createSmallLog();
-    for (const name of await segments(disk)) await disk.remove(`${walFolder}/${name}`);
+    for (const name of await listSegments(disk)) await disk.remove(`${walDir}/${name}`);
 
-    await expect(open(disk)).rejects.toThrow(`${walFolder} contains no log segment`);
+    await expect(openStorage(disk)).rejects.toThrow(`${walDir} contains no log segment`);
   });
 
   it.each([
@@ -345,14 +355,14 @@ describe('WAL corruption', () => {
     'is reported for a record with %s that is followed by a valid record',
     async (_scenario, type, length) => {
       const disk = await createSmallLog('clean');
-      const [name = ''] = await segments(disk);
-      const record = recordsIn(disk, name)[3];
+      const [name = ''] = await listSegments(disk);
+      const record = findRecords(disk, name)[3];
       const bytes = Buffer.from(disk.bytes(record?.path ?? ''));
       bytes.writeUInt32BE(length, record?.offset);
       bytes.writeUInt8(type, (record?.offset ?? 0) + 4);
       disk.overwrite(record?.path ?? '', bytes);
 
-      await expect(open(disk)).rejects.toMatchObject({
+      await expect(openStorage(disk)).rejects.toMatchObject({
         code: 'E_WAL_DAMAGED',
         details: { offset: record?.offset },
       });
@@ -361,10 +371,10 @@ describe('WAL corruption', () => {
 
   it('is reported for a well-formed record that breaks the checksum chain', async () => {
     const disk = await createSmallLog('clean');
-    const [name = ''] = await segments(disk);
-    const records = recordsIn(disk, name);
+    const [name = ''] = await listSegments(disk);
+    const records = findRecords(disk, name);
     const [, second, third] = records;
-    const path = `${walFolder}/${name}`;
+    const path = `${walDir}/${name}`;
     const bytes = disk.bytes(path);
     // Remove the second record, and shift the later ones into its place.
     const shortened = Buffer.concat([
@@ -374,14 +384,14 @@ describe('WAL corruption', () => {
     ]);
     disk.overwrite(path, shortened);
 
-    await expect(open(disk)).rejects.toMatchObject({ code: 'E_WAL_DAMAGED' });
+    await expect(openStorage(disk)).rejects.toMatchObject({ code: 'E_WAL_DAMAGED' });
   });
 
   it('is reported for a trailing record from a different history of the log', async () => {
     const disk = await createSmallLog('unclean');
-    const [name = ''] = await segments(disk);
-    const path = `${walFolder}/${name}`;
-    const end = recordsIn(disk, name).at(-1)?.end ?? 0;
+    const [name = ''] = await listSegments(disk);
+    const path = `${walDir}/${name}`;
+    const end = findRecords(disk, name).at(-1)?.end ?? 0;
     const bytes = Buffer.from(disk.bytes(path));
     const foreignRecord = encodeRecord(
       recordType.snapshotMarker,
@@ -392,20 +402,20 @@ describe('WAL corruption', () => {
     foreignRecord.bytes.copy(bytes, end);
     disk.overwrite(path, bytes);
 
-    await expect(open(disk)).rejects.toThrow('does not continue the previous one');
+    await expect(openStorage(disk)).rejects.toThrow('does not continue the previous one');
   });
 
   it('is reported for a complete last record of an unknown type', async () => {
     const disk = await createSmallLog('unclean');
-    const [name = ''] = await segments(disk);
-    const { path = '', offset = 0, end = 0 } = recordsIn(disk, name).at(-1) ?? {};
+    const [name = ''] = await listSegments(disk);
+    const { path = '', offset = 0, end = 0 } = findRecords(disk, name).at(-1) ?? {};
     const bytes = Buffer.from(disk.bytes(path));
     const last = readRecord(bytes, offset);
     const next = encodeRecord(9, (last?.sequence ?? 0) + 1, last?.crc ?? 0, [Buffer.from('new')]);
     next.bytes.copy(bytes, end);
     disk.overwrite(path, bytes);
 
-    await expect(open(disk)).rejects.toMatchObject({
+    await expect(openStorage(disk)).rejects.toMatchObject({
       code: 'E_WAL_DAMAGED',
       message: expect.stringContaining('the record has the unknown type 9') as string,
       details: { offset: end },
@@ -414,22 +424,22 @@ describe('WAL corruption', () => {
 
   it('is reported for a snapshot marker beyond the end of the log', async () => {
     const disk = await createSmallLog('unclean');
-    const { storage } = await open(disk);
+    const { storage } = await openStorage(disk);
 
     await storage.commitSnapshot({ index: 99, term: 1, voters: [] });
 
-    await expect(open(disk)).rejects.toThrow(
+    await expect(openStorage(disk)).rejects.toThrow(
       'a snapshot of entry 99 is newer than the log, which ends at 6',
     );
   });
 
   it('is reported for a decreasing term', async () => {
     const disk = await createSmallLog('unclean');
-    const { storage } = await open(disk);
+    const { storage } = await openStorage(disk);
 
-    await save(storage, [[entry(7, 1)]], hard(0));
+    await save(storage, [[entry(7, 1)]], makeHardState(0));
 
-    await expect(open(disk)).rejects.toThrow('the term decreases');
+    await expect(openStorage(disk)).rejects.toThrow('the term decreases');
   });
 });
 
@@ -445,10 +455,10 @@ describe('segment headers', () => {
     ['a corrupt member ID', 20, 'E_WAL_DAMAGED', 'the checksum of its header does not match'],
   ])('rejects a header with %s', async (_scenario, offset, code, message) => {
     const disk = await createSmallLog();
-    const [name = ''] = await segments(disk);
-    flipBit(disk, `${walFolder}/${name}`, offset);
+    const [name = ''] = await listSegments(disk);
+    flipBit(disk, `${walDir}/${name}`, offset);
 
-    const openPromise = open(disk);
+    const openPromise = openStorage(disk);
 
     await expect(openPromise).rejects.toMatchObject({ code });
     await expect(openPromise).rejects.toThrow(message);
@@ -456,19 +466,19 @@ describe('segment headers', () => {
 
   it('rejects a truncated header', async () => {
     const disk = await createSmallLog();
-    const path = `${walFolder}/${await lastIn(disk)}`;
+    const path = `${walDir}/${await lastSegment(disk)}`;
     disk.overwrite(path, disk.bytes(path).subarray(0, 55));
 
-    await expect(open(disk)).rejects.toMatchObject({ code: 'E_WAL_DAMAGED' });
+    await expect(openStorage(disk)).rejects.toMatchObject({ code: 'E_WAL_DAMAGED' });
   });
 
   it('identifies a log written by a real etcd, and does not advise deleting it', async () => {
     const disk = await createSmallLog();
-    const [name = ''] = await segments(disk);
-    const path = `${walFolder}/${name}`;
+    const [name = ''] = await listSegments(disk);
+    const path = `${walDir}/${name}`;
     disk.overwrite(path, Buffer.from(`040000000000008408041000${'00'.repeat(100)}`, 'hex'));
 
-    const openPromise = open(disk);
+    const openPromise = openStorage(disk);
 
     await expect(openPromise).rejects.toThrow(`${path} is not a Corral log`);
     await expect(openPromise).rejects.toThrow('it was written by real etcd');
@@ -481,12 +491,14 @@ describe('segment headers', () => {
     ['another cluster', { ...identity, clusterId: 'c2' }],
   ])('rejects a segment that belongs to %s', async (_scenario, otherIdentity) => {
     const disk = await createLongLog();
-    const path = `${walFolder}/${(await segments(disk))[1] ?? ''}`;
+    const path = `${walDir}/${(await listSegments(disk))[1] ?? ''}`;
     const bytes = Buffer.from(disk.bytes(path));
-    encodeSegmentHead({ ...decodeSegmentHead(bytes, path), identity: otherIdentity }).copy(bytes);
+    encodeSegmentHeader({ ...decodeSegmentHeader(bytes, path), identity: otherIdentity }).copy(
+      bytes,
+    );
     disk.overwrite(path, bytes);
 
-    const openPromise = open(disk);
+    const openPromise = openStorage(disk);
 
     await expect(openPromise).rejects.toMatchObject({ code: 'E_WAL_FOREIGN' });
     await expect(openPromise).rejects.toThrow(
@@ -497,18 +509,18 @@ describe('segment headers', () => {
 
 describe('snapshots during recovery', () => {
   async function createTwoSnapshots(): Promise<MemoryDisk> {
-    const { disk, storage } = await openNew();
-    await save(storage, [entries(1, 10, 1)], hard(1, 10));
-    await snapshot(storage, { index: 4, term: 1 }, 'state at four');
-    await snapshot(storage, { index: 8, term: 1 }, 'state at eight');
+    const { disk, storage } = await openNewStorage();
+    await save(storage, [entries(1, 10, 1)], makeHardState(1, 10));
+    await saveSnapshot(storage, { index: 4, term: 1 }, 'state at four');
+    await saveSnapshot(storage, { index: 8, term: 1 }, 'state at eight');
     await storage.close();
     return disk;
   }
 
-  const newestPath = `${snapFolder}/0000000000000001-0000000000000008.snap`;
+  const newestPath = `${snapDir}/0000000000000001-0000000000000008.snap`;
 
   it('loads the newest committed snapshot', async () => {
-    const { recovered } = await open(await createTwoSnapshots());
+    const { recovered } = await openStorage(await createTwoSnapshots());
 
     expect(recovered.snapshot?.meta).toEqual({ index: 8, term: 1, voters: ['a1'] });
     expect(snapshotText(recovered)).toBe('state at eight');
@@ -519,7 +531,7 @@ describe('snapshots during recovery', () => {
     const log = new RecordingLog();
     flipBit(disk, newestPath, disk.bytes(newestPath).length - 3);
 
-    const { recovered } = await open(disk, { logger: log });
+    const { recovered } = await openStorage(disk, { logger: log });
 
     expect(snapshotText(recovered)).toBe('state at four');
     expect(recovered.entries.map(({ index }) => index)).toContain(5);
@@ -535,19 +547,19 @@ describe('snapshots during recovery', () => {
     bytes.writeUInt32BE(crc32(Buffer.from('CRLS0001\x03', 'latin1')), 12);
     disk.overwrite(newestPath, bytes);
 
-    expect(snapshotText((await open(disk)).recovered)).toBe('state at four');
+    expect(snapshotText((await openStorage(disk)).recovered)).toBe('state at four');
     expect(disk.has(newestPath), 'not renamed, because its checksums are valid').toBe(true);
   });
 
   describe('with a snapshot far into the log', () => {
     /** Creates a long log whose newest snapshot covers the entries up to `index`. */
     async function createLongLogWithSnapshot(index: number): Promise<MemoryDisk> {
-      const { disk, storage } = await openNew({}, { maxWals: 1 });
+      const { disk, storage } = await openNewStorage({}, { maxWals: 1 });
       for (let i = 1; i <= 60; i += 1) {
-        await save(storage, [[entry(i, 1, 'x'.repeat(500))]], hard(1, i));
+        await save(storage, [[entry(i, 1, 'x'.repeat(500))]], makeHardState(1, i));
       }
-      await snapshot(storage, { index: 2, term: 1 }, 'two');
-      await snapshot(storage, { index, term: 1 }, 'newest');
+      await saveSnapshot(storage, { index: 2, term: 1 }, 'two');
+      await saveSnapshot(storage, { index, term: 1 }, 'newest');
       await storage.close();
       return disk;
     }
@@ -558,26 +570,26 @@ describe('snapshots during recovery', () => {
     ])(
       'skips all but the last few covered segments if the snapshot is %s',
       async (_scenario, indexOffset) => {
-        const names = await segments(await createLongLogWithSnapshot(55));
+        const names = await listSegments(await createLongLogWithSnapshot(55));
         const boundaryIndex = parseSegmentName(names[7] ?? '')?.firstIndex ?? 0;
         const disk = await createLongLogWithSnapshot(boundaryIndex + indexOffset);
         const paths: string[] = [];
         disk.interceptRead = (path) => void paths.push(path);
 
-        const { recovered } = await open(disk);
+        const { recovered } = await openStorage(disk);
 
         expect(recovered.entries.at(-1)?.index).toBe(60);
-        const segmentsRead = names.filter((name) => paths.includes(`${walFolder}/${name}`));
+        const segmentsRead = names.filter((name) => paths.includes(`${walDir}/${name}`));
         expect(segmentsRead).toEqual(names.slice(3));
       },
     );
 
     it('reads the whole log if the snapshot is corrupt', async () => {
       const disk = await createLongLogWithSnapshot(55);
-      const path = `${snapFolder}/0000000000000001-0000000000000037.snap`;
+      const path = `${snapDir}/0000000000000001-0000000000000037.snap`;
       flipBit(disk, path, disk.bytes(path).length - 3);
 
-      const { recovered } = await open(disk);
+      const { recovered } = await openStorage(disk);
 
       expect(snapshotText(recovered)).toBe('two');
       const indexes = recovered.entries.map(({ index }) => index);
@@ -588,7 +600,7 @@ describe('snapshots during recovery', () => {
   it('reports the snapshot’s size and reads its chunks lazily', async () => {
     const disk = await createTwoSnapshots();
 
-    const { recovered } = await open(disk);
+    const { recovered } = await openStorage(disk);
     const paths: string[] = [];
     disk.interceptRead = (path) => void paths.push(path);
 
@@ -603,7 +615,7 @@ describe('snapshots during recovery', () => {
       if (path === newestPath) throw systemError('EMFILE', { kind: 'create', path });
     };
 
-    const openPromise = open(disk);
+    const openPromise = openStorage(disk);
 
     await expect(openPromise).rejects.toMatchObject({ code: 'E_DATA_DIR_ACCESS' });
     await expect(openPromise).rejects.toThrow('EMFILE');
@@ -612,25 +624,26 @@ describe('snapshots during recovery', () => {
 
   it('ignores a snapshot that has no marker in the log', async () => {
     const disk = await createTwoSnapshots();
-    const { storage } = await open(disk);
+    const { storage } = await openStorage(disk);
     const writer = await storage.createSnapshot({ index: 9, term: 1, voters: ['a1'] });
     await writer.write(Buffer.from('never took effect'));
     await writer.finish();
 
-    const { recovered } = await open(disk);
+    const { recovered } = await openStorage(disk);
 
     expect(snapshotText(recovered)).toBe('state at eight');
   });
 
   it('fails if the log was purged and all snapshots are missing', async () => {
-    const { disk, storage } = await openNew({}, { maxWals: 1 });
-    for (let i = 1; i <= 30; i += 1) await save(storage, [[entry(i, 1, 'x'.repeat(500))]], hard(1));
-    await snapshot(storage, { index: 20, term: 1 }, 'twenty');
-    await snapshot(storage, { index: 25, term: 1 }, 'twenty-five');
+    const { disk, storage } = await openNewStorage({}, { maxWals: 1 });
+    for (let i = 1; i <= 30; i += 1)
+      await save(storage, [[entry(i, 1, 'x'.repeat(500))]], makeHardState(1));
+    await saveSnapshot(storage, { index: 20, term: 1 }, 'twenty');
+    await saveSnapshot(storage, { index: 25, term: 1 }, 'twenty-five');
     await storage.close();
-    for (const name of await disk.list(snapFolder)) await disk.remove(`${snapFolder}/${name}`);
+    for (const name of await disk.list(snapDir)) await disk.remove(`${snapDir}/${name}`);
 
-    const openPromise = open(disk);
+    const openPromise = openStorage(disk);
 
     await expect(openPromise).rejects.toMatchObject({ code: 'E_SNAPSHOT_MISSING' });
     await expect(openPromise).rejects.toThrow(
@@ -639,22 +652,23 @@ describe('snapshots during recovery', () => {
   });
 
   it('fails if the log starts after the only remaining snapshot', async () => {
-    const { disk, storage } = await openNew({}, { maxWals: 1, maxSnapshots: 0 });
-    for (let i = 1; i <= 30; i += 1) await save(storage, [[entry(i, 1, 'x'.repeat(500))]], hard(1));
-    for (const index of [2, 20, 25]) await snapshot(storage, { index, term: 1 }, 'state');
+    const { disk, storage } = await openNewStorage({}, { maxWals: 1, maxSnapshots: 0 });
+    for (let i = 1; i <= 30; i += 1)
+      await save(storage, [[entry(i, 1, 'x'.repeat(500))]], makeHardState(1));
+    for (const index of [2, 20, 25]) await saveSnapshot(storage, { index, term: 1 }, 'state');
     await storage.close();
-    for (const name of (await disk.list(snapFolder)).sort().slice(1)) {
-      await disk.remove(`${snapFolder}/${name}`);
+    for (const name of (await disk.list(snapDir)).sort().slice(1)) {
+      await disk.remove(`${snapDir}/${name}`);
     }
 
-    await expect(open(disk)).rejects.toMatchObject({ code: 'E_SNAPSHOT_MISSING' });
+    await expect(openStorage(disk)).rejects.toMatchObject({ code: 'E_SNAPSHOT_MISSING' });
   });
 
   it('rejects a snapshot of another cluster and leaves it in place', async () => {
     const disk = await createTwoSnapshots();
     const foreignOptions = {
       fs: disk,
-      folder: '/',
+      dir: '/',
       identity: { ...identity, clusterId: 'c2' },
       token: '1',
     };
@@ -663,25 +677,26 @@ describe('snapshots during recovery', () => {
       meta: { index: 8, term: 1, voters: [] },
     });
     await writer.finish();
-    await disk.rename(newestPath.replace(snapFolder, ''), newestPath);
+    await disk.rename(newestPath.replace(snapDir, ''), newestPath);
 
-    await expect(open(disk)).rejects.toMatchObject({ code: 'E_WAL_FOREIGN' });
+    await expect(openStorage(disk)).rejects.toMatchObject({ code: 'E_WAL_FOREIGN' });
 
     expect(disk.has(newestPath)).toBe(true);
   });
 
   it('does not purge the log for a snapshot that was received but never installed', async () => {
-    const { disk, storage } = await openNew({}, { maxWals: 1 });
-    for (let i = 1; i <= 30; i += 1) await save(storage, [[entry(i, 1, 'x'.repeat(500))]], hard(1));
-    await snapshot(storage, { index: 3, term: 1 }, 'three');
+    const { disk, storage } = await openNewStorage({}, { maxWals: 1 });
+    for (let i = 1; i <= 30; i += 1)
+      await save(storage, [[entry(i, 1, 'x'.repeat(500))]], makeHardState(1));
+    await saveSnapshot(storage, { index: 3, term: 1 }, 'three');
     const receivedWriter = await storage.createSnapshot({ index: 20, term: 1, voters: ['a1'] });
     await receivedWriter.finish();
-    await snapshot(storage, { index: 25, term: 1 }, 'twenty-five');
+    await saveSnapshot(storage, { index: 25, term: 1 }, 'twenty-five');
     await storage.close();
-    const path = `${snapFolder}/0000000000000001-0000000000000019.snap`;
+    const path = `${snapDir}/0000000000000001-0000000000000019.snap`;
     flipBit(disk, path, disk.bytes(path).length - 3);
 
-    const { recovered } = await open(disk);
+    const { recovered } = await openStorage(disk);
 
     expect(snapshotText(recovered)).toBe('three');
     expect(recovered.entries.at(-1)?.index).toBe(30);
@@ -689,32 +704,30 @@ describe('snapshots during recovery', () => {
 
   it('purges an old snapshot only after the marker of its replacement is durable', async () => {
     const disk = await createTwoSnapshots();
-    const { storage } = await open(disk, { maxSnapshots: 2 });
+    const { storage } = await openStorage(disk, { maxSnapshots: 2 });
     disk.intercept = ({ kind, path }) => {
       if (kind === 'write' && path.endsWith('.wal')) throw new MachineStopped('stopped');
     };
-    const thirdSnapshot = snapshot(storage, { index: 10, term: 1 }, 'state at ten');
+    const thirdSnapshot = saveSnapshot(storage, { index: 10, term: 1 }, 'state at ten');
     await expect(thirdSnapshot).rejects.toMatchObject({ code: 'E_STORAGE_FAILED' });
 
     const crashedDisk = disk.crash({ kind: 'process' });
     flipBit(crashedDisk, newestPath, crashedDisk.bytes(newestPath).length - 3);
-    const { recovered } = await open(crashedDisk);
+    const { recovered } = await openStorage(crashedDisk);
 
     expect(snapshotText(recovered)).toBe('state at four');
   });
 
   it('removes snapshots that a crash left partially written', async () => {
     const disk = await createTwoSnapshots();
-    const { storage } = await open(disk);
+    const { storage } = await openStorage(disk);
     const writer = await storage.createSnapshot({ index: 9, term: 1, voters: ['a1'] });
     await writer.write(Buffer.from('half'));
 
-    await open(disk.crash({ kind: 'process' }));
+    await openStorage(disk.crash({ kind: 'process' }));
     const crashedDisk = disk.crash({ kind: 'process' });
-    await open(crashedDisk);
+    await openStorage(crashedDisk);
 
-    expect((await crashedDisk.list(snapFolder)).filter((name) => name.endsWith('.tmp'))).toEqual(
-      [],
-    );
+    expect((await crashedDisk.list(snapDir)).filter((name) => name.endsWith('.tmp'))).toEqual([]);
   });
 });

@@ -21,7 +21,7 @@ it('replaces crash leftovers with a reserve of random bytes, and syncs it before
   expect(content).toHaveLength(4096);
   expect(new Set(content).size).toBeGreaterThan(100);
   expect(disk.operations.slice(-3).map(({ kind }) => kind)).toEqual(['write', 'sync', 'rename']);
-  expect(disk.opened.size).toBe(0);
+  expect(disk.openFiles.size).toBe(0);
 });
 
 it.each([
@@ -34,7 +34,7 @@ it.each([
   expect(await new Reserve(disk, '/', 4096).fill()).toBe(true);
 
   expect(disk.bytes(path).equals(content)).toBe(isKept);
-  expect(disk.opened.size).toBe(0);
+  expect(disk.openFiles.size).toBe(0);
 });
 
 it.each([

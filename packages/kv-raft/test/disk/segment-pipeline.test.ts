@@ -8,7 +8,7 @@ async function createPipeline(disk: MemoryDisk, segmentBytes = 4096): Promise<Se
   await disk.makeDirectory('/wal');
   return new SegmentPipeline({
     fs: disk,
-    folder: '/wal',
+    dir: '/wal',
     segmentBytes,
     onSpace: () => undefined,
     onFailure: (error) => {
@@ -29,7 +29,7 @@ it.each([
     const file = await pipeline.take(freeBytes);
     await file?.writeAt(Buffer.from('mine'), 0);
 
-    await pipeline.look();
+    await pipeline.checkSpace();
 
     expect(disk.bytes(path).subarray(0, 4).toString()).toBe('mine');
   },
@@ -40,11 +40,11 @@ it('prepares one segment at a time if a space check overlaps a take on a full di
   const pipeline = await createPipeline(disk);
   let spaceCheck: Promise<void> | undefined;
   disk.failWith('ENOSPC', ({ kind, bytes = 0 }) => {
-    if (isTaking) spaceCheck ??= pipeline.look();
+    if (isTaking) spaceCheck ??= pipeline.checkSpace();
     return kind === 'write' && bytes > 1024;
   });
   let isTaking = false;
-  await pipeline.look();
+  await pipeline.checkSpace();
 
   isTaking = true;
   const fullSize = await pipeline.take();
@@ -59,9 +59,9 @@ it('prepares a segment on the first space check, and no other while it exists', 
   const pipeline = await createPipeline(disk);
   const existedBefore = disk.has(path);
 
-  await pipeline.look();
+  await pipeline.checkSpace();
   const { length } = disk.operations;
-  await pipeline.look();
+  await pipeline.checkSpace();
 
   expect([existedBefore, disk.has(path)]).toEqual([false, true]);
   expect(disk.operations).toHaveLength(length);
@@ -73,12 +73,12 @@ it('retries on the next space check after a take found no space', async () => {
   disk.failWith('ENOSPC', ({ kind }) => kind === 'write');
   const noFile = await pipeline.take();
   const { length } = disk.operations;
-  pipeline.beginFirst();
+  pipeline.prepareFirst();
   await pipeline.close();
   expect(disk.operations, 'no preparation was requested').toHaveLength(length);
 
   disk.intercept = () => undefined;
-  await pipeline.look();
+  await pipeline.checkSpace();
 
   expect([noFile, disk.has(path)]).toEqual([undefined, true]);
 });
@@ -87,7 +87,7 @@ it.each([4096, 2_500_000])('durably prepares a segment of %i zero bytes', async 
   const disk = new MemoryDisk();
   const pipeline = await createPipeline(disk, size);
 
-  await pipeline.look();
+  await pipeline.checkSpace();
 
   await disk.syncDirectory('/');
   await disk.syncDirectory('/wal');
@@ -99,10 +99,10 @@ it('cleans up after a full disk, and retries', async () => {
   const pipeline = await createPipeline(disk);
   disk.failWith('ENOSPC', ({ kind }) => kind === 'sync');
 
-  await pipeline.look();
-  const stateAfterFailure = [disk.has(path), disk.opened.size];
+  await pipeline.checkSpace();
+  const stateAfterFailure = [disk.has(path), disk.openFiles.size];
   disk.intercept = () => undefined;
-  await pipeline.look();
+  await pipeline.checkSpace();
 
   expect([stateAfterFailure, disk.has(path)]).toEqual([[false, 0], true]);
 });

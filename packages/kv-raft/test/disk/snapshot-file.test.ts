@@ -10,19 +10,13 @@ import {
   snapshotName,
 } from '../../src/disk/snapshots.js';
 import { MemoryDisk } from '../support/memory-disk.js';
-import { temporaryFolder } from '../support/temporary-folder.js';
+import { createTestDir } from '../support/temporary-folder.js';
 
 const identity = { clusterId: 'c1', memberId: 'a' };
 const meta = { index: 7, term: 2, voters: ['a'] };
 
 async function writeSnapshot(dir: string, chunks: readonly string[]): Promise<string> {
-  const writer = await createSnapshotFile({
-    fs: realDiskFs,
-    folder: dir,
-    identity,
-    meta,
-    token: '1',
-  });
+  const writer = await createSnapshotFile({ fs: realDiskFs, dir, identity, meta, token: '1' });
   for (const chunk of chunks) await writer.write(Buffer.from(chunk));
   await writer.finish();
   return join(dir, snapshotName(meta));
@@ -38,7 +32,7 @@ async function readSnapshot(path: string, readerIdentity = identity): Promise<st
 
 describe('snapshot files', () => {
   it('round-trips chunks, including an empty last one', async () => {
-    const path = await writeSnapshot(temporaryFolder(), ['first', 'second', '']);
+    const path = await writeSnapshot(createTestDir(), ['first', 'second', '']);
 
     expect(await readSnapshot(path)).toEqual(['index 7', 'first', 'second', '']);
   });
@@ -51,7 +45,7 @@ describe('snapshot files', () => {
       'z'.repeat(700_000),
       'end',
     ];
-    const path = await writeSnapshot(temporaryFolder(), chunks);
+    const path = await writeSnapshot(createTestDir(), chunks);
 
     const [, ...readChunks] = await readSnapshot(path);
 
@@ -60,14 +54,8 @@ describe('snapshot files', () => {
   });
 
   it('names the file by term and index, but only once it is complete', async () => {
-    const dir = temporaryFolder();
-    const writer = await createSnapshotFile({
-      fs: realDiskFs,
-      folder: dir,
-      identity,
-      meta,
-      token: '4',
-    });
+    const dir = createTestDir();
+    const writer = await createSnapshotFile({ fs: realDiskFs, dir, identity, meta, token: '4' });
     await writer.write(Buffer.from('half'));
 
     expect(readdirSync(dir)).toEqual(['0000000000000002-0000000000000007.snap.4.tmp']);
@@ -82,14 +70,8 @@ describe('snapshot files', () => {
   });
 
   it('leaves no file behind when a snapshot is abandoned', async () => {
-    const dir = temporaryFolder();
-    const writer = await createSnapshotFile({
-      fs: realDiskFs,
-      folder: dir,
-      identity,
-      meta,
-      token: '1',
-    });
+    const dir = createTestDir();
+    const writer = await createSnapshotFile({ fs: realDiskFs, dir, identity, meta, token: '1' });
     await writer.write(Buffer.from('half'));
 
     await writer.abandon();
@@ -98,7 +80,7 @@ describe('snapshot files', () => {
   });
 
   it('uses a running zlib CRC-32 over the whole file, as other versions expect', async () => {
-    const bytes = readFileSync(await writeSnapshot(temporaryFolder(), ['text', '']));
+    const bytes = readFileSync(await writeSnapshot(createTestDir(), ['text', '']));
     const covered: Buffer[] = [bytes.subarray(0, 8)];
     const crcDifferences: number[] = [];
     for (let offset = 8; offset < bytes.length; offset += 9 + bytes.readUInt32BE(offset)) {
@@ -110,7 +92,7 @@ describe('snapshot files', () => {
   });
 
   it('rejects a file with any changed byte, or truncated at any offset', async () => {
-    const path = await writeSnapshot(temporaryFolder(), ['first', 'second']);
+    const path = await writeSnapshot(createTestDir(), ['first', 'second']);
     const original = readFileSync(path);
 
     for (let offset = 0; offset < original.length; offset += 1) {
@@ -128,7 +110,7 @@ describe('snapshot files', () => {
   });
 
   it('rejects an oversized chunk before allocating memory for it', async () => {
-    const path = await writeSnapshot(temporaryFolder(), ['first']);
+    const path = await writeSnapshot(createTestDir(), ['first']);
     const bytes = readFileSync(path);
     bytes.writeUInt32BE(2 ** 31, 8);
     writeFileSync(path, bytes);
@@ -139,13 +121,13 @@ describe('snapshot files', () => {
   it('does not report an I/O error as a full disk', async () => {
     const disk = new MemoryDisk();
     disk.failWith('EIO', ({ kind }) => kind === 'sync');
-    const writer = await createSnapshotFile({ fs: disk, folder: '/', identity, meta, token: '1' });
+    const writer = await createSnapshotFile({ fs: disk, dir: '/', identity, meta, token: '1' });
 
     await expect(writer.finish()).rejects.toMatchObject({ code: 'EIO' });
   });
 
   it('rejects a snapshot of another cluster, and one with the wrong file name', async () => {
-    const dir = temporaryFolder();
+    const dir = createTestDir();
     const path = await writeSnapshot(dir, ['first']);
     const renamed = join(dir, snapshotName({ term: 2, index: 8 }));
     writeFileSync(renamed, readFileSync(path));
@@ -167,7 +149,7 @@ describe('snapshot files', () => {
 
       let wasCreated = false;
       const writePromise = (async () => {
-        const options = { fs: disk, folder: '/snap', identity, meta, token: '1' };
+        const options = { fs: disk, dir: '/snap', identity, meta, token: '1' };
         const writer = await createSnapshotFile(options);
         wasCreated = true;
         try {
@@ -180,7 +162,7 @@ describe('snapshot files', () => {
 
       await expect(writePromise).rejects.toMatchObject({ code: 'E_NO_SPACE' });
       expect(wasCreated).toBe(kind === 'sync' || kind === 'rename');
-      expect(disk.opened.size).toBe(0);
+      expect(disk.openFiles.size).toBe(0);
       expect(await disk.list('/snap')).toEqual([]);
     },
   );

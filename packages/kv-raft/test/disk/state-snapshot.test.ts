@@ -1,7 +1,11 @@
 // Tests how the replicated state is split into chunks and sections, and which snapshots are unreadable.
 import type { SnapshotInProgress } from '@corral/store';
 import { describe, expect, it, vi } from 'vitest';
-import { StateReader, beginStateSnapshot, hasSections } from '../../src/disk/state-snapshot.js';
+import {
+  StateReader,
+  startStateSnapshot,
+  hasExtraSections,
+} from '../../src/disk/state-snapshot.js';
 
 const state = { index: 7, sessions: [[1, 2, 3, [4]]] } as const;
 
@@ -27,13 +31,13 @@ function toStrings(chunks: Iterable<Uint8Array>): string[] {
 
 describe('state snapshots', () => {
   it('uses format 1 for v2-only state, and allows empty chunks', () => {
-    const chunks = drain(beginStateSnapshot(state, fakeMachineSnapshot('a', '', 'b')));
+    const chunks = drain(startStateSnapshot(state, fakeMachineSnapshot('a', '', 'b')));
     const reader = new StateReader(chunks);
 
-    expect(hasSections(chunks[0]!)).toBe(false);
-    expect(reader.head).toEqual({ format: 1, ...state });
-    expect(toStrings(reader.first())).toEqual(['a', '', 'b']);
-    expect([...reader.rest()]).toEqual([]);
+    expect(hasExtraSections(chunks[0]!)).toBe(false);
+    expect(reader.header).toEqual({ format: 1, ...state });
+    expect(toStrings(reader.firstSection())).toEqual(['a', '', 'b']);
+    expect([...reader.remainingSections()]).toEqual([]);
   });
 
   it('has one section per state machine, and skips unread chunks', () => {
@@ -41,14 +45,14 @@ describe('state snapshots', () => {
       { tag: 'v3', source: fakeMachineSnapshot('c', 'd', 'e') },
       { tag: 'v2', source: fakeMachineSnapshot('f') },
     ] as const;
-    const chunks = drain(beginStateSnapshot(state, fakeMachineSnapshot('a', 'b'), extraSections));
+    const chunks = drain(startStateSnapshot(state, fakeMachineSnapshot('a', 'b'), extraSections));
     const reader = new StateReader(chunks);
 
-    expect(hasSections(chunks[0]!)).toBe(true);
-    expect(reader.head).toEqual({ format: 2, ...state });
-    expect(toStrings(reader.first())).toEqual(['a', 'b']);
+    expect(hasExtraSections(chunks[0]!)).toBe(true);
+    expect(reader.header).toEqual({ format: 2, ...state });
+    expect(toStrings(reader.firstSection())).toEqual(['a', 'b']);
     const firstChunks: string[] = [];
-    for (const { tag, chunks: sectionChunks } of reader.rest()) {
+    for (const { tag, chunks: sectionChunks } of reader.remainingSections()) {
       for (const chunk of sectionChunks) {
         firstChunks.push(`${tag} ${Buffer.from(chunk).toString()}`);
         break;
@@ -61,7 +65,7 @@ describe('state snapshots', () => {
     const sources = [fakeMachineSnapshot(), fakeMachineSnapshot('b'), fakeMachineSnapshot('c')];
     const [v2 = fakeMachineSnapshot(), ...otherSources] = sources;
     const extraSections = otherSources.map((source) => ({ tag: 'v3', source }) as const);
-    const snapshot = beginStateSnapshot(state, v2, extraSections);
+    const snapshot = startStateSnapshot(state, v2, extraSections);
     // Read the header, the end of the v2 section, the next section's tag, and its chunk.
     for (let i = 0; i < 4; i += 1) snapshot.next(100);
 
@@ -86,7 +90,7 @@ describe('state snapshots', () => {
   ])('rejects a snapshot that %s', (_, chunks, message) => {
     const read = (): unknown => {
       const reader = new StateReader(chunks.map((chunk) => Buffer.from(chunk)));
-      return [toStrings(reader.first()), ...reader.rest()];
+      return [toStrings(reader.firstSection()), ...reader.remainingSections()];
     };
 
     expect(read).toThrow(message);

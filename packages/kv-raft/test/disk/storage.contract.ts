@@ -2,12 +2,12 @@
 import type { Entry, HardState } from '@corral/raft';
 import { describe, expect, it } from 'vitest';
 import type { RecoveredState, Storage } from '../../src/disk/storage.js';
-import { entries, hard, texts } from '../support/entries.js';
+import { entries, makeHardState, formatEntries } from '../support/entries.js';
 
 export type ContractStorage = {
   readonly storage: Storage;
   /** Simulates a restart, and returns the state that was durable. */
-  readonly again: () => Promise<{ readonly recovered: RecoveredState; readonly storage: Storage }>;
+  readonly reopen: () => Promise<{ readonly recovered: RecoveredState; readonly storage: Storage }>;
 };
 
 export type StorageFactory = (initial: {
@@ -16,26 +16,34 @@ export type StorageFactory = (initial: {
 }) => Promise<ContractStorage>;
 
 export function describeStorage(name: string, createStorage: StorageFactory): void {
-  const initial = { entries: entries(1, 3, 1), hardState: hard(1, 3) };
+  const initial = { entries: entries(1, 3, 1), hardState: makeHardState(1, 3) };
   const emptyBatch = { hardState: undefined, installed: undefined };
 
   describe(`storage: ${name}`, () => {
     it('recovers the initial entries and everything that was saved', async () => {
-      const { storage, again: reopen } = await createStorage(initial);
+      const { storage, reopen } = await createStorage(initial);
 
-      await storage.save({ ...emptyBatch, runs: [entries(4, 5, 2)], hardState: hard(2, 3, 'b') });
-      await storage.save({ ...emptyBatch, runs: [entries(5, 6, 3)], hardState: hard(3, 4) });
+      await storage.save({
+        ...emptyBatch,
+        runs: [entries(4, 5, 2)],
+        hardState: makeHardState(2, 3, 'b'),
+      });
+      await storage.save({
+        ...emptyBatch,
+        runs: [entries(5, 6, 3)],
+        hardState: makeHardState(3, 4),
+      });
 
       const { recovered, storage: reopened } = await reopen();
-      expect(texts(recovered.entries)).toEqual(
-        texts([...entries(1, 3, 1), ...entries(4, 4, 2), ...entries(5, 6, 3)]),
+      expect(formatEntries(recovered.entries)).toEqual(
+        formatEntries([...entries(1, 3, 1), ...entries(4, 4, 2), ...entries(5, 6, 3)]),
       );
-      expect(recovered.hardState).toEqual(hard(3, 4));
+      expect(recovered.hardState).toEqual(makeHardState(3, 4));
       await reopened.close();
     });
 
     it('completes saves in call order', async () => {
-      const { storage, again: reopen } = await createStorage(initial);
+      const { storage, reopen } = await createStorage(initial);
       const completed: number[] = [];
 
       await Promise.all(
@@ -43,7 +51,7 @@ export function describeStorage(name: string, createStorage: StorageFactory): vo
           await storage.save({
             ...emptyBatch,
             runs: [entries(index, index, 1)],
-            hardState: hard(1),
+            hardState: makeHardState(1),
           });
           completed.push(index);
         }),
@@ -55,7 +63,7 @@ export function describeStorage(name: string, createStorage: StorageFactory): vo
     });
 
     it('recovers a committed local snapshot and the log after it', async () => {
-      const { storage, again: reopen } = await createStorage(initial);
+      const { storage, reopen } = await createStorage(initial);
       const meta = { index: 2, term: 1, voters: ['a1'] };
       const writer = await storage.createSnapshot(meta);
       await writer.write(Buffer.from('state '));
@@ -76,7 +84,7 @@ export function describeStorage(name: string, createStorage: StorageFactory): vo
     });
 
     it('ignores a snapshot that was abandoned or not committed', async () => {
-      const { storage, again: reopen } = await createStorage(initial);
+      const { storage, reopen } = await createStorage(initial);
       const abandoned = await storage.createSnapshot({ index: 2, term: 1, voters: ['a1'] });
       await abandoned.write(Buffer.from('half'));
 
@@ -88,7 +96,7 @@ export function describeStorage(name: string, createStorage: StorageFactory): vo
     });
 
     it('replaces the whole log with a snapshot from the leader', async () => {
-      const { storage, again: reopen } = await createStorage(initial);
+      const { storage, reopen } = await createStorage(initial);
       const meta = { index: 50, term: 4, voters: ['a1', 'b2'] };
       const writer = await storage.createSnapshot(meta);
       await writer.write(Buffer.from('of the leader'));
@@ -97,14 +105,14 @@ export function describeStorage(name: string, createStorage: StorageFactory): vo
       await storage.save({
         ...emptyBatch,
         runs: [entries(51, 52, 4)],
-        hardState: hard(4, 50),
+        hardState: makeHardState(4, 50),
         installed: meta,
       });
 
       const { recovered } = await reopen();
       expect(recovered.snapshot?.meta).toEqual(meta);
       expect(recovered.entries.map(({ index }) => index)).toEqual([51, 52]);
-      expect(recovered.hardState).toEqual(hard(4, 50));
+      expect(recovered.hardState).toEqual(makeHardState(4, 50));
     });
   });
 }

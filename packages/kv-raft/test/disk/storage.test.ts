@@ -2,33 +2,33 @@ import { onTestFinished } from 'vitest';
 import { realDiskFs } from '../../src/disk/disk-fs.js';
 import { describeStorage } from './storage.contract.js';
 import { identity } from '../support/entries.js';
-import { create, open, openNew } from '../support/members.js';
+import { createStorage, openStorage, openNewStorage } from '../support/members.js';
 import { MemoryStorage } from '../support/memory-storage.js';
-import { temporaryFolder } from '../support/temporary-folder.js';
+import { createTestDir } from '../support/temporary-folder.js';
 
 describeStorage('memory', (initial) => {
   const storage = new MemoryStorage(identity, initial.entries, initial.hardState);
   return Promise.resolve({
     storage,
-    again: () => Promise.resolve({ storage, recovered: storage.recover() }),
+    reopen: () => Promise.resolve({ storage, recovered: storage.recover() }),
   });
 });
 
 describeStorage('files on a simulated disk, across a power failure', async (initial) => {
-  const { disk, storage } = await openNew(initial);
-  return { storage, again: () => open(disk.crash({ kind: 'power' })) };
+  const { disk, storage } = await openNewStorage(initial);
+  return { storage, reopen: () => openStorage(disk.crash({ kind: 'power' })) };
 });
 
 describeStorage('files', async (initial) => {
-  const dataDir = temporaryFolder();
-  await create(realDiskFs, initial, { dataDir });
-  const { storage } = await open(realDiskFs, { dataDir });
+  const dataDir = createTestDir();
+  await createStorage(realDiskFs, initial, { dataDir });
+  const { storage } = await openStorage(realDiskFs, { dataDir });
   onTestFinished(() => storage.close());
   return {
     storage,
-    async again() {
+    async reopen() {
       await storage.close();
-      const reopened = await open(realDiskFs, { dataDir });
+      const reopened = await openStorage(realDiskFs, { dataDir });
       onTestFinished(() => reopened.storage.close());
       return reopened;
     },

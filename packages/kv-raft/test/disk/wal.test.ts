@@ -1,52 +1,59 @@
-import { Counter, Durations } from '@corral/kit';
+import { Counter, DurationHistogram } from '@corral/kit';
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import { describe, expect, it, vi } from 'vitest';
-import { keptEntries } from '../../src/disk/storage.js';
-import { lastIn, recordsIn, segments } from '../support/segments.js';
-import { entries, entry, hard, texts } from '../support/entries.js';
+import { catchUpEntries } from '../../src/disk/storage.js';
+import { lastSegment, findRecords, listSegments } from '../support/segments.js';
+import { entries, entry, makeHardState, formatEntries } from '../support/entries.js';
 import { MachineStopped, MemoryDisk } from '../support/memory-disk.js';
 import {
-  create,
+  createStorage,
   dataDir,
-  open,
-  openNew,
+  openStorage,
+  openNewStorage,
   save,
-  snapFolder,
-  snapshot,
+  snapDir,
+  saveSnapshot,
   snapshotText,
-  walFolder,
+  walDir,
 } from '../support/members.js';
 
 describe('WAL', () => {
   it('recovers the saved entries in order, with the latest hard state', async () => {
-    const { disk, storage } = await openNew({ entries: entries(1, 3, 1), hardState: hard(1, 3) });
+    const { disk, storage } = await openNewStorage({
+      entries: entries(1, 3, 1),
+      hardState: makeHardState(1, 3),
+    });
 
-    await save(storage, [entries(4, 6, 2)], hard(2, 3, 'b2'));
-    await save(storage, [], hard(2, 5, 'b2'));
+    await save(storage, [entries(4, 6, 2)], makeHardState(2, 3, 'b2'));
+    await save(storage, [], makeHardState(2, 5, 'b2'));
     await save(storage, [entries(7, 7, 2)]);
     await storage.close();
 
-    const { recovered } = await open(disk);
-    expect(texts(recovered.entries)).toEqual(texts([...entries(1, 3, 1), ...entries(4, 7, 2)]));
-    expect(recovered.hardState).toEqual(hard(2, 5, 'b2'));
+    const { recovered } = await openStorage(disk);
+    expect(formatEntries(recovered.entries)).toEqual(
+      formatEntries([...entries(1, 3, 1), ...entries(4, 7, 2)]),
+    );
+    expect(recovered.hardState).toEqual(makeHardState(2, 5, 'b2'));
     expect(recovered.identity).toEqual({ clusterId: 'c1', memberId: 'a1' });
   });
 
   it('lets a later run overwrite the entries of an earlier one', async () => {
-    const { disk, storage } = await openNew();
+    const { disk, storage } = await openNewStorage();
 
-    await save(storage, [entries(1, 5, 1), entries(3, 4, 2)], hard(2));
+    await save(storage, [entries(1, 5, 1), entries(3, 4, 2)], makeHardState(2));
     await storage.close();
 
-    const { recovered } = await open(disk);
-    expect(texts(recovered.entries)).toEqual(texts([...entries(1, 2, 1), ...entries(3, 4, 2)]));
+    const { recovered } = await openStorage(disk);
+    expect(formatEntries(recovered.entries)).toEqual(
+      formatEntries([...entries(1, 2, 1), ...entries(3, 4, 2)]),
+    );
   });
 
   it('resolves a save only after it is synced', async () => {
-    const { disk, storage } = await openNew();
+    const { disk, storage } = await openNewStorage();
     disk.operations.length = 0;
 
-    await save(storage, [[entry(1, 1)]], hard(1));
+    await save(storage, [[entry(1, 1)]], makeHardState(1));
 
     const walOperations = disk.operations.filter(({ path }) => path.endsWith('.wal'));
     expect(walOperations.map(({ kind }) => kind)).toEqual(['write', 'sync']);
@@ -55,30 +62,30 @@ describe('WAL', () => {
 
   it('records the count, size and duration of its writes', async () => {
     const disk = new MemoryDisk();
-    await create(disk);
+    await createStorage(disk);
     const clock = new ManualClock();
     let now = 0;
     vi.spyOn(clock, 'now').mockImplementation(() => now);
     disk.intercept = ({ kind }) => void (now += kind === 'write' ? 7 : 0);
     const metrics = {
-      walFsyncs: new Durations([1], 'syncs'),
+      walFsyncs: new DurationHistogram([1], 'syncs'),
       walBytes: new Counter('bytes'),
-      snapshotSaves: new Durations([1], 'snapshots'),
-      snapshotFsyncs: new Durations([1], 'snapshot_syncs'),
+      snapshotSaves: new DurationHistogram([1], 'snapshots'),
+      snapshotFsyncs: new DurationHistogram([1], 'snapshot_syncs'),
     };
-    const { storage } = await open(disk, { clock, metrics });
-    const startOffset = recordsIn(disk, await lastIn(disk)).at(-1)?.end ?? 0;
+    const { storage } = await openStorage(disk, { clock, metrics });
+    const startOffset = findRecords(disk, await lastSegment(disk)).at(-1)?.end ?? 0;
 
-    await save(storage, [entries(1, 3, 1)], hard(1));
-    await save(storage, [entries(4, 4, 1)], hard(1));
+    await save(storage, [entries(1, 3, 1)], makeHardState(1));
+    await save(storage, [entries(4, 4, 1)], makeHardState(1));
 
     expect(storage.stats).toEqual({ fsyncs: 2, lastFsyncMs: 7, lastSavedIndex: 4 });
     expect(metrics.walFsyncs.render()).toContain('syncs_sum 0.014');
-    const endOffset = recordsIn(disk, await lastIn(disk)).at(-1)?.end ?? 0;
+    const endOffset = findRecords(disk, await lastSegment(disk)).at(-1)?.end ?? 0;
     expect(metrics.walBytes.render()).toContain(`bytes ${endOffset - startOffset}`);
     const durationsMs: Readonly<Record<string, number>> = { write: 7, sync: 3 };
     disk.intercept = ({ kind }) => void (now += durationsMs[kind] ?? 0);
-    await snapshot(storage, { index: 4, term: 1 }, 'state');
+    await saveSnapshot(storage, { index: 4, term: 1 }, 'state');
     expect(metrics.snapshotSaves.render()).toContain('snapshots_sum 0.031');
     expect(metrics.snapshotFsyncs.render()).toContain('snapshot_syncs_sum 0.003');
   });
@@ -86,17 +93,21 @@ describe('WAL', () => {
   it('recovers only the catch-up entries from before the last snapshot', async () => {
     const disk = new MemoryDisk();
     const largeSegments = { segmentBytes: 4 * 1024 * 1024 };
-    await create(disk, {}, largeSegments);
-    const { storage } = await open(disk, largeSegments);
-    await save(storage, [entries(1, keptEntries + 300, 1)], hard(1, keptEntries + 300));
+    await createStorage(disk, {}, largeSegments);
+    const { storage } = await openStorage(disk, largeSegments);
+    await save(
+      storage,
+      [entries(1, catchUpEntries + 300, 1)],
+      makeHardState(1, catchUpEntries + 300),
+    );
 
-    await snapshot(storage, { index: keptEntries + 100, term: 1 }, 'first');
-    await snapshot(storage, { index: keptEntries + 200, term: 1 }, 'second');
+    await saveSnapshot(storage, { index: catchUpEntries + 100, term: 1 }, 'first');
+    await saveSnapshot(storage, { index: catchUpEntries + 200, term: 1 }, 'second');
     await storage.close();
 
-    const { recovered } = await open(disk, largeSegments);
+    const { recovered } = await openStorage(disk, largeSegments);
     expect(recovered.entries.map(({ index }) => index)).toEqual(
-      entries(201, keptEntries + 300, 1).map(({ index }) => index),
+      entries(201, catchUpEntries + 300, 1).map(({ index }) => index),
     );
   });
 
@@ -104,22 +115,22 @@ describe('WAL', () => {
     const disk = new MemoryDisk();
     const largeSegments = { segmentBytes: 8 * 1024 * 1024 };
     const corruptSnapshot = (index: number): void => {
-      const path = `${snapFolder}/0000000000000001-${index.toString(16).padStart(16, '0')}.snap`;
+      const path = `${snapDir}/0000000000000001-${index.toString(16).padStart(16, '0')}.snap`;
       disk.overwrite(path, Buffer.from(disk.bytes(path)).fill('?', 20, 21));
     };
-    await create(disk, {}, largeSegments);
-    const first = await open(disk, largeSegments);
-    await save(first.storage, [entries(1, 12_000, 1)], hard(1, 12_000));
-    await snapshot(first.storage, { index: 1_000, term: 1 }, 'one');
-    await snapshot(first.storage, { index: 10_000, term: 1 }, 'two');
+    await createStorage(disk, {}, largeSegments);
+    const first = await openStorage(disk, largeSegments);
+    await save(first.storage, [entries(1, 12_000, 1)], makeHardState(1, 12_000));
+    await saveSnapshot(first.storage, { index: 1_000, term: 1 }, 'one');
+    await saveSnapshot(first.storage, { index: 10_000, term: 1 }, 'two');
     await first.storage.close();
 
     corruptSnapshot(10_000);
-    const second = await open(disk, largeSegments);
-    await snapshot(second.storage, { index: 11_000, term: 1 }, 'three');
+    const second = await openStorage(disk, largeSegments);
+    await saveSnapshot(second.storage, { index: 11_000, term: 1 }, 'three');
     await second.storage.close();
     corruptSnapshot(11_000);
-    const third = await open(disk, largeSegments);
+    const third = await openStorage(disk, largeSegments);
 
     expect(snapshotText(second.recovered)).toBe('one');
     expect(snapshotText(third.recovered)).toBe('one');
@@ -130,30 +141,31 @@ describe('WAL', () => {
     ['died before its sync', new MachineStopped('stopped')],
     ['exited on a failed sync', new Error('EIO')],
   ])('makes the last record durable at startup if the previous process %s', async (_, cause) => {
-    const { disk, storage } = await openNew();
+    const { disk, storage } = await openNewStorage();
     disk.intercept = ({ kind, path }) => {
       if (kind === 'sync' && path.endsWith('.wal')) throw cause;
     };
-    await expect(save(storage, [[entry(1, 1)]], hard(1))).rejects.toMatchObject({
+    await expect(save(storage, [[entry(1, 1)]], makeHardState(1))).rejects.toMatchObject({
       code: 'E_STORAGE_FAILED',
     });
 
     // The next process sees the bytes in the page cache.
     const crashedDisk = disk.crash({ kind: 'process' });
-    const second = await open(crashedDisk);
-    const { offset = 0, end = 0 } = recordsIn(crashedDisk, await lastIn(crashedDisk)).at(-1) ?? {};
+    const second = await openStorage(crashedDisk);
+    const { offset = 0, end = 0 } =
+      findRecords(crashedDisk, await lastSegment(crashedDisk)).at(-1) ?? {};
     const firstWrite = crashedDisk.operations.find(({ kind }) => kind === 'write');
-    const afterPowerLoss = await open(crashedDisk.crash({ kind: 'power' }));
+    const afterPowerLoss = await openStorage(crashedDisk.crash({ kind: 'power' }));
 
     expect(firstWrite?.bytes).toBe(end - offset);
-    expect(texts(second.recovered.entries)).toEqual(['1.1 entry 1 of term 1']);
-    expect(texts(afterPowerLoss.recovered.entries)).toEqual(['1.1 entry 1 of term 1']);
+    expect(formatEntries(second.recovered.entries)).toEqual(['1.1 entry 1 of term 1']);
+    expect(formatEntries(afterPowerLoss.recovered.entries)).toEqual(['1.1 entry 1 of term 1']);
   });
 });
 
 describe('WAL on a failing or full disk', () => {
   it('fails permanently at the first failed sync, without retrying', async () => {
-    const { disk, storage } = await openNew();
+    const { disk, storage } = await openNewStorage();
     let failuresLeft = 1;
     disk.intercept = ({ kind, path }) => {
       if (kind === 'sync' && path.endsWith('.wal') && failuresLeft-- > 0) {
@@ -161,14 +173,14 @@ describe('WAL on a failing or full disk', () => {
       }
     };
 
-    const first = save(storage, [[entry(1, 1)]], hard(1));
-    const queued = save(storage, [[entry(2, 1)]], hard(1));
+    const first = save(storage, [[entry(1, 1)]], makeHardState(1));
+    const queued = save(storage, [[entry(2, 1)]], makeHardState(1));
 
     await expect(first).rejects.toMatchObject({ code: 'E_STORAGE_FAILED' });
     await expect(queued).rejects.toMatchObject({ code: 'E_STORAGE_FAILED' });
     disk.operations.length = 0;
-    await expect(save(storage, [[entry(3, 1)]], hard(1))).rejects.toThrow(
-      `writing the log in ${walFolder} failed: EIO: i/o error, fdatasync. The server is ` +
+    await expect(save(storage, [[entry(3, 1)]], makeHardState(1))).rejects.toThrow(
+      `writing the log in ${walDir} failed: EIO: i/o error, fdatasync. The server is ` +
         'stopping; start it again after you have fixed the disk problem',
     );
     expect(disk.operations.filter(({ kind }) => kind !== 'remove')).toEqual([]);
@@ -176,40 +188,44 @@ describe('WAL on a failing or full disk', () => {
 
   it('stops writing once another process holds the data directory', async () => {
     const disk = new MemoryDisk();
-    await create(disk);
+    await createStorage(disk);
     const confirmHeld = vi.fn<() => void>();
-    const { storage } = await open(disk, { confirmHeld });
-    await save(storage, [[entry(1, 1)]], hard(1));
+    const { storage } = await openStorage(disk, { confirmHeld });
+    await save(storage, [[entry(1, 1)]], makeHardState(1));
     disk.operations.length = 0;
 
     confirmHeld.mockImplementation(() => {
       throw new Error('another process holds it');
     });
 
-    await expect(save(storage, [[entry(2, 1)]], hard(1))).rejects.toThrow('another process holds');
+    await expect(save(storage, [[entry(2, 1)]], makeHardState(1))).rejects.toThrow(
+      'another process holds',
+    );
     expect(disk.operations.filter(({ path }) => path.endsWith('.wal'))).toEqual([]);
   });
 
   it('does not acknowledge a write during which another process took over the directory', async () => {
     const disk = new MemoryDisk();
-    await create(disk);
+    await createStorage(disk);
     const isWritten = (): boolean => disk.operations.some(({ path }) => path.endsWith('.wal'));
     const confirmHeld = (): void => {
       if (isWritten()) throw new Error('another process holds it');
     };
-    const { storage } = await open(disk, { confirmHeld });
+    const { storage } = await openStorage(disk, { confirmHeld });
     disk.operations.length = 0;
 
-    await expect(save(storage, [[entry(1, 1)]], hard(1))).rejects.toThrow('another process holds');
+    await expect(save(storage, [[entry(1, 1)]], makeHardState(1))).rejects.toThrow(
+      'another process holds',
+    );
 
     expect(isWritten()).toBe(true);
   });
 
   it('releases the reserve when a write runs out of space, and waits the next time', async () => {
     const disk = new MemoryDisk();
-    await create(disk);
+    await createStorage(disk);
     const clock = new ManualClock();
-    const { storage } = await open(disk, { clock });
+    const { storage } = await openStorage(disk, { clock });
     const reservePath = `${dataDir}/member/reserve`;
     await clock.advance(1_000);
     await expect.poll(() => disk.has(reservePath)).toBe(true);
@@ -218,11 +234,11 @@ describe('WAL on a failing or full disk', () => {
     });
     let isFull = false;
 
-    await save(storage, [[entry(1, 1)]], hard(1));
+    await save(storage, [[entry(1, 1)]], makeHardState(1));
     isFull = true;
 
     expect(disk.has(reservePath)).toBe(false);
-    const pendingSave = save(storage, [[entry(2, 1)]], hard(1));
+    const pendingSave = save(storage, [[entry(2, 1)]], makeHardState(1));
     await clock.advance(60_000);
     expect(storage.stats.lastSavedIndex).toBe(1);
     isFull = false;
@@ -232,30 +248,32 @@ describe('WAL on a failing or full disk', () => {
   });
 
   it('rejects a pending save if the disk is still full at shutdown', async () => {
-    const { disk, storage } = await openNew();
+    const { disk, storage } = await openNewStorage();
     disk.failWith('EDQUOT', ({ kind }) => kind === 'write');
-    const pendingSave = expect(save(storage, [[entry(1, 1)]], hard(1))).rejects.toThrow('is full');
+    const pendingSave = expect(save(storage, [[entry(1, 1)]], makeHardState(1))).rejects.toThrow(
+      'is full',
+    );
 
     await storage.close();
 
     await pendingSave;
     disk.intercept = () => undefined;
-    expect((await open(disk)).recovered.entries).toEqual([]);
+    expect((await openStorage(disk)).recovered.entries).toEqual([]);
   });
 
   it('releases the reserve if the disk is full at startup', async () => {
     const disk = new MemoryDisk();
-    await create(disk);
+    await createStorage(disk);
     const clock = new ManualClock();
-    const first = await open(disk, { clock });
-    await save(first.storage, [[entry(1, 1)]], hard(1));
+    const first = await openStorage(disk, { clock });
+    await save(first.storage, [[entry(1, 1)]], makeHardState(1));
     await clock.advance(1_000);
     await first.storage.close();
     const reservePath = `${dataDir}/member/reserve`;
     expect(disk.has(reservePath)).toBe(true);
     disk.failWith('ENOSPC', ({ kind }) => kind === 'write' && disk.has(reservePath));
 
-    const { recovered } = await open(disk);
+    const { recovered } = await openStorage(disk);
 
     expect(recovered.entries.map(({ index }) => index)).toEqual([1]);
   });
@@ -264,67 +282,69 @@ describe('WAL on a failing or full disk', () => {
     ['a small first segment is nearly full', 8192],
     ['a full-size segment is nearly full', 4096],
   ])('prepares the next segment as soon as %s', async (_scenario, segmentBytes) => {
-    const { disk, storage } = await openNew({}, { segmentBytes });
-    const nextSegmentPath = `${walFolder}/next.tmp`;
+    const { disk, storage } = await openNewStorage({}, { segmentBytes });
+    const nextSegmentPath = `${walDir}/next.tmp`;
 
-    await save(storage, [[entry(1, 1, 'x'.repeat(10))]], hard(1));
+    await save(storage, [[entry(1, 1, 'x'.repeat(10))]], makeHardState(1));
     const wasPreparedEarly = disk.has(nextSegmentPath);
     for (let i = 2; !disk.has(nextSegmentPath); i += 1) {
-      await save(storage, [[entry(i, 1, 'x'.repeat(100))]], hard(1));
+      await save(storage, [[entry(i, 1, 'x'.repeat(100))]], makeHardState(1));
     }
 
     expect(wasPreparedEarly).toBe(false);
-    expect(await segments(disk)).toHaveLength(1);
+    expect(await listSegments(disk)).toHaveLength(1);
   });
 
   it('reports a failure to prepare the next segment within a second', async () => {
     const disk = new MemoryDisk();
-    await create(disk);
+    await createStorage(disk);
     disk.failWith('EIO', ({ kind, path }) => kind === 'sync' && path.endsWith('next.tmp'));
     const clock = new ManualClock();
-    const { storage } = await open(disk, { clock });
+    const { storage } = await openStorage(disk, { clock });
 
     const reportedFailure = new Promise<unknown>((resolve) => storage.onFailure(resolve));
     await clock.advance(1_000);
 
     expect(await reportedFailure).toMatchObject({ code: 'E_STORAGE_FAILED' });
-    await expect(save(storage, [[entry(1, 1)]], hard(1))).rejects.toThrow('cannot prepare');
+    await expect(save(storage, [[entry(1, 1)]], makeHardState(1))).rejects.toThrow(
+      'cannot prepare',
+    );
   });
 
   it('reports a full disk, fills the current segment, and then uses the reserve’s space', async () => {
     const disk = new MemoryDisk();
-    await create(disk);
+    await createStorage(disk);
     const reservePath = '/data/member/reserve';
     disk.failWith('ENOSPC', ({ kind, path, bytes = 0 }) => {
       const isNextSegment = kind === 'write' && path.endsWith('next.tmp');
       return isNextSegment && (disk.has(reservePath) || bytes > 2048);
     });
     const clock = new ManualClock();
-    const { storage } = await open(disk, { clock });
+    const { storage } = await openStorage(disk, { clock });
     const states: string[] = [];
     storage.onSpace((state) => states.push(state));
     await clock.advance(1_000);
     await expect.poll(() => states.length).toBeGreaterThan(0);
 
-    for (let i = 1; (await segments(disk)).length < 2; i += 1) {
-      await save(storage, [[entry(i, 1, 'x'.repeat(500))]], hard(1));
+    for (let i = 1; (await listSegments(disk)).length < 2; i += 1) {
+      await save(storage, [[entry(i, 1, 'x'.repeat(500))]], makeHardState(1));
     }
 
     expect(states).toEqual(['full']);
     expect(disk.has(reservePath)).toBe(false);
-    expect(disk.bytes(`${walFolder}/${await lastIn(disk)}`).length).toBeLessThanOrEqual(2048);
+    expect(disk.bytes(`${walDir}/${await lastSegment(disk)}`).length).toBeLessThanOrEqual(2048);
   });
 
   it('waits when the reserve is used up, and resumes when there is space', async () => {
     const disk = new MemoryDisk();
-    await create(disk);
+    await createStorage(disk);
     disk.failWith('ENOSPC', ({ kind, path }) => kind === 'write' && path.endsWith('next.tmp'));
     const clock = new ManualClock();
-    const { storage } = await open(disk, { clock });
+    const { storage } = await openStorage(disk, { clock });
     const saved: number[] = [];
     const saveLoop = (async () => {
       for (let i = 1; i < 30; i += 1) {
-        await save(storage, [[entry(i, 1, 'x'.repeat(500))]], hard(1));
+        await save(storage, [[entry(i, 1, 'x'.repeat(500))]], makeHardState(1));
         saved.push(i);
       }
     })();
@@ -336,15 +356,15 @@ describe('WAL on a failing or full disk', () => {
     await saveLoop;
 
     expect(savedWhileFull).toBeLessThan(10);
-    const { recovered } = await open(disk.crash({ kind: 'power' }));
+    const { recovered } = await openStorage(disk.crash({ kind: 'power' }));
     expect(recovered.entries.map(({ index }) => index)).toEqual(saved);
   });
 
   it('reports free space again after a snapshot marker failed for lack of a new segment', async () => {
     const disk = new MemoryDisk();
-    await create(disk);
+    await createStorage(disk);
     const clock = new ManualClock();
-    const { storage } = await open(disk, { clock });
+    const { storage } = await openStorage(disk, { clock });
     const states: string[] = [];
     storage.onSpace((state) => states.push(state));
     let isNearlyFull = false;
@@ -356,9 +376,9 @@ describe('WAL on a failing or full disk', () => {
         (isFullSize || (isNearlyFull && bytes < 2048))
       );
     });
-    await save(storage, [[entry(1, 1, 'larger than a segment'.repeat(500))]], hard(1));
+    await save(storage, [[entry(1, 1, 'larger than a segment'.repeat(500))]], makeHardState(1));
     isNearlyFull = true;
-    const snapshotPromise = snapshot(storage, { index: 1, term: 1 }, 'state');
+    const snapshotPromise = saveSnapshot(storage, { index: 1, term: 1 }, 'state');
     await expect(snapshotPromise).rejects.toMatchObject({ code: 'E_NO_SPACE' });
 
     disk.intercept = () => undefined;
@@ -369,13 +389,13 @@ describe('WAL on a failing or full disk', () => {
 
   it('reports free space and recreates the reserve once the disk has room', async () => {
     const disk = new MemoryDisk();
-    await create(disk);
+    await createStorage(disk);
     const clock = new ManualClock();
     disk.failWith('ENOSPC', ({ kind, path }) => {
       return kind === 'write' && (path.endsWith('next.tmp') || path.endsWith('reserve.tmp'));
     });
     await disk.remove('/data/member/reserve');
-    const { storage } = await open(disk, { clock, logger: new RecordingLog() });
+    const { storage } = await openStorage(disk, { clock, logger: new RecordingLog() });
     const states: string[] = [];
     storage.onSpace((state) => states.push(state));
     await clock.advance(1_500);

@@ -13,11 +13,15 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { silentLogger, systemClock } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
-import { bringData } from '../../src/etcd-data/bring-data.js';
+import { importData } from '../../src/etcd-data/bring-data.js';
 import { readInitialData } from '../../src/etcd-data/initial-data.js';
-import { checksums, layFixture } from '../support/etcd-data.js';
-import { guarded, layRecorded, recordedOf } from '../support/etcd3-data.js';
-import { temporaryFolder } from '../support/temporary-folder.js';
+import { checksums, unpackFixture } from '../support/etcd-data.js';
+import {
+  expectedAuthState,
+  unpackRecordedFixture,
+  readImportedState,
+} from '../support/etcd3-data.js';
+import { createTestDir } from '../support/temporary-folder.js';
 
 const deps = { clock: systemClock, logger: silentLogger, pid: process.pid };
 const v3Summary = { keys: 2, leases: 1, users: 2, isGuarded: true };
@@ -26,8 +30,8 @@ function createEtcdDataDir(release = '3.5'): {
   readonly dataDir: string;
   readonly revision: number;
 } {
-  const dataDir = join(temporaryFolder(), 'default.etcd');
-  return { dataDir, revision: layRecorded(release, dataDir).revision };
+  const dataDir = join(createTestDir(), 'default.etcd');
+  return { dataDir, revision: unpackRecordedFixture(release, dataDir).revision };
 }
 
 /** Returns a database as `etcdctl snapshot save` writes it, but without the hash. */
@@ -42,7 +46,7 @@ describe('importData', () => {
     [
       'a renamed member directory',
       (dataDir: string) => {
-        const renamedDir = join(temporaryFolder(), 'saved');
+        const renamedDir = join(createTestDir(), 'saved');
         renameSync(join(dataDir, 'member'), renamedDir);
         return renamedDir;
       },
@@ -50,7 +54,7 @@ describe('importData', () => {
     [
       'a symlink to a data directory',
       (dataDir: string) => {
-        const link = join(temporaryFolder(), 'link');
+        const link = join(createTestDir(), 'link');
         symlinkSync(dataDir, link);
         return link;
       },
@@ -60,8 +64,8 @@ describe('importData', () => {
     const path = toSourcePath(dataDir);
     const checksumsBefore = checksums(path);
 
-    const { facts, writeTo } = await bringData(path, deps);
-    const copyDir = join(temporaryFolder(), 'copy');
+    const { facts, writeTo } = await importData(path, deps);
+    const copyDir = join(createTestDir(), 'copy');
     await writeTo(copyDir);
     const imported = await readInitialData(copyDir, { skipsHash: false, ...deps });
 
@@ -70,9 +74,9 @@ describe('importData', () => {
       v3: { ...v3Summary, revision },
       alarmsLeftOut: [],
     });
-    expect(recordedOf(imported.v3!)).toEqual({
-      ...layRecorded('3.6', temporaryFolder()),
-      ...guarded,
+    expect(readImportedState(imported.v3!)).toEqual({
+      ...unpackRecordedFixture('3.6', createTestDir()),
+      ...expectedAuthState,
     });
     expect(checksums(path)).toEqual(checksumsBefore);
   });
@@ -85,19 +89,19 @@ describe('importData', () => {
       (bytes: Buffer) => gzipSync(Buffer.concat([bytes, Buffer.alloc(16 * 2 ** 20)])),
     ],
   ])('imports a snapshot that is %s', async (_scenario, compress) => {
-    const path = join(temporaryFolder(), 'backup');
+    const path = join(createTestDir(), 'backup');
     writeFileSync(path, compress(readSnapshotBytes()));
 
-    const { facts } = await bringData(path, deps);
+    const { facts } = await importData(path, deps);
 
     expect(facts).toMatchObject({ origin: 'etcd 3.5', v3: v3Summary });
   });
 
   it('imports v2 keys and users', async () => {
-    const dataDir = temporaryFolder();
-    layFixture(dataDir);
+    const dataDir = createTestDir();
+    unpackFixture(dataDir);
 
-    const { facts } = await bringData(dataDir, deps);
+    const { facts } = await importData(dataDir, deps);
 
     expect(facts).toMatchObject({ origin: 'etcd 3.4', v2: { keys: 9, users: 2 } });
     expect(facts.v3).toBeUndefined();
@@ -106,7 +110,7 @@ describe('importData', () => {
 
 describe('importData errors', () => {
   const importError = async (path: string): Promise<string> => {
-    const error: unknown = await bringData(path, deps).catch((thrown: unknown) => thrown);
+    const error: unknown = await importData(path, deps).catch((thrown: unknown) => thrown);
     const { code, message } = error as { code: string; message: string };
     return `${code} ${message.replaceAll(path, 'PATH')}`;
   };
@@ -114,13 +118,13 @@ describe('importData errors', () => {
   const gzippedZeros = (mebibytes: number): Buffer =>
     Buffer.concat(Array<Buffer>(mebibytes).fill(gzipSync(Buffer.alloc(2 ** 20))));
   const writeTempFile = (bytes: Buffer | string): string => {
-    const path = join(temporaryFolder(), 'file');
+    const path = join(createTestDir(), 'file');
     writeFileSync(path, bytes);
     return path;
   };
 
   it.each([
-    ['a missing path', () => join(temporaryFolder(), 'gone'), 'E_ETCD_MISSING PATH does not exist'],
+    ['a missing path', () => join(createTestDir(), 'gone'), 'E_ETCD_MISSING PATH does not exist'],
     ['an empty file', () => writeTempFile(''), 'E_ETCD_DAMAGED PATH is empty'],
     [
       'a short text file',
@@ -130,7 +134,7 @@ describe('importData errors', () => {
     [
       'a symlink loop',
       () => {
-        const path = join(temporaryFolder(), 'link');
+        const path = join(createTestDir(), 'link');
         symlinkSync(path, path);
         return path;
       },
@@ -198,14 +202,14 @@ describe('importData errors', () => {
     ],
     [
       'an empty directory',
-      () => temporaryFolder(),
+      () => createTestDir(),
       'E_ETCD_MISSING PATH contains no etcd data: it has neither a "member" directory nor a ' +
         'snapshot.db file',
     ],
     [
       'the data directory of a proxy',
       () => {
-        const path = temporaryFolder();
+        const path = createTestDir();
         mkdirSync(join(path, 'proxy'));
         return path;
       },

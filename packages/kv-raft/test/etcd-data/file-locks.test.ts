@@ -1,6 +1,6 @@
 // Tests finding a file's lock in the contents of /proc.
 import { describe, expect, it } from 'vitest';
-import { listsLock } from '../../src/etcd-data/file-locks.js';
+import { isListedAsLocked } from '../../src/etcd-data/file-locks.js';
 
 const mounts = [
   '22 1 8:17 / / rw,relatime - ext4 /dev/sdb1 rw',
@@ -37,6 +37,6 @@ describe('isListedAsLocked', () => {
       false,
     ],
   ])('%s (case %#)', (_scenario, lockInfo, expected) => {
-    expect(listsLock({ ...lockInfo, ino: 258, mounts })).toBe(expected);
+    expect(isListedAsLocked({ ...lockInfo, ino: 258, mounts })).toBe(expected);
   });
 });

@@ -5,17 +5,22 @@ import { silentLogger, systemClock } from '@corral/kit';
 import { expect, it } from 'vitest';
 import { segmentName } from '../../src/disk/segment.js';
 import { readInitialData } from '../../src/etcd-data/initial-data.js';
-import { guarded, layRecorded, recordedOf, recordedReleases } from '../support/etcd3-data.js';
-import { temporaryFolder } from '../support/temporary-folder.js';
+import {
+  expectedAuthState,
+  unpackRecordedFixture,
+  readImportedState,
+  recordedReleases,
+} from '../support/etcd3-data.js';
+import { createTestDir } from '../support/temporary-folder.js';
 
 it.each(recordedReleases)('reads the same data that a real etcd %s served', async (release) => {
-  const dataDir = temporaryFolder();
-  const expected = layRecorded(release, dataDir);
+  const dataDir = createTestDir();
+  const expected = unpackRecordedFixture(release, dataDir);
 
   const options = { skipsHash: false, clock: systemClock, logger: silentLogger };
   const { v3 } = await readInitialData(dataDir, options);
 
-  expect(recordedOf(v3!)).toEqual({ ...expected, ...guarded });
+  expect(readImportedState(v3!)).toEqual({ ...expected, ...expectedAuthState });
 });
 
 /**
@@ -23,8 +28,8 @@ it.each(recordedReleases)('reads the same data that a real etcd %s served', asyn
  * the log purged.
  */
 function createDirWithoutSnapFiles(clusterVersion: string): string {
-  const dataDir = temporaryFolder();
-  layRecorded('3.6', dataDir);
+  const dataDir = createTestDir();
+  unpackRecordedFixture('3.6', dataDir);
   const [snap, wal] = [join(dataDir, 'member/snap'), join(dataDir, 'member/wal')];
   const database = readFileSync(join(snap, 'db'), 'latin1');
   writeFileSync(join(snap, 'db'), database.replaceAll('3.6.0', clusterVersion), 'latin1');

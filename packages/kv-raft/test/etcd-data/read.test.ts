@@ -15,12 +15,12 @@ import { snapshotName } from '../../src/disk/snapshots.js';
 import {
   EtcdLogWriter,
   memberChange,
-  message,
+  encodeMessage,
   snapshotFile,
   v2Request,
 } from '../support/etcd-files.js';
 import type { V2Request } from '../support/etcd-files.js';
-import { temporaryFolder } from '../support/temporary-folder.js';
+import { createTestDir } from '../support/temporary-folder.js';
 
 const memberId = 0xb8fc_9da1_2462_0778n;
 
@@ -41,7 +41,7 @@ function createLog(version: 2 | 3 = 3): EtcdLogWriter {
 }
 
 async function writeAndRead(writer: EtcdLogWriter, snapshots = {}): Promise<EtcdData> {
-  const dataDir = temporaryFolder();
+  const dataDir = createTestDir();
   writer.write(dataDir, snapshots);
   return readEtcdData({ dataDir }, new RecordingLog());
 }
@@ -106,8 +106,13 @@ describe.each([2, 3] as const)('reading the log of etcd %s', (version) => {
       { data: v2Request({ method: 'POST', path: '/1/queue', value: 'job' }) },
       { data: v2Request({ method: 'QGET', path: '/1/queue' }) },
       // A v2 request in etcd 3's wrapper.
-      { data: message({ 1: 7, 2: v2Request({ method: 'PUT', path: '/1/w', value: 'w' }) }) },
-      { data: message({ 100: message({ 1: 7 }), 4: message({ 1: 'v3', 2: 'x' }) }) },
+      { data: encodeMessage({ 1: 7, 2: v2Request({ method: 'PUT', path: '/1/w', value: 'w' }) }) },
+      {
+        data: encodeMessage({
+          100: encodeMessage({ 1: 7 }),
+          4: encodeMessage({ 1: 'v3', 2: 'x' }),
+        }),
+      },
       putEntry('soon', 's', { expiration: 5_000 }),
       putEntry('late', 'l', { expiration: 9_000 }),
       { data: v2Request({ method: 'SYNC', time: 6_000 }) },
@@ -131,7 +136,7 @@ describe.each([2, 3] as const)('reading the log of etcd %s', (version) => {
   it('replaces entries that a later leader overwrote, and applies uncommitted ones', async () => {
     const writer = createLog(version);
     writer.entries([putEntry('a', 'old'), putEntry('b', 'old')], 2);
-    writer.goBackTo(4);
+    writer.rewindTo(4);
     writer.entries([putEntry('b', 'new')], 3, 2);
 
     const data = await writeAndRead(writer);
@@ -182,13 +187,13 @@ describe('membership', () => {
 
   it('reads member attributes and the cluster version from the requests of etcd 3.5', async () => {
     const writer = createLog();
-    const header = { 100: message({ 1: 7 }) };
-    const attributes = message({ 1: 'one', 2: 'http://127.0.0.1:2379' });
+    const header = { 100: encodeMessage({ 1: 7 }) };
+    const attributes = encodeMessage({ 1: 'one', 2: 'http://127.0.0.1:2379' });
     writer.entries([
-      { data: message({ ...header, 1301: message({ 1: memberId, 2: attributes }) }) },
-      { data: message({ ...header, 1300: message({ 1: '3.6.0' }) }) },
-      { data: message({ ...header, 1302: message({ 1: 1, 2: '3.5.0' }) }) },
-      { data: message({ ...header, 9900: message({ 1: '3.5.0' }) }) },
+      { data: encodeMessage({ ...header, 1301: encodeMessage({ 1: memberId, 2: attributes }) }) },
+      { data: encodeMessage({ ...header, 1300: encodeMessage({ 1: '3.6.0' }) }) },
+      { data: encodeMessage({ ...header, 1302: encodeMessage({ 1: 1, 2: '3.5.0' }) }) },
+      { data: encodeMessage({ ...header, 9900: encodeMessage({ 1: '3.5.0' }) }) },
     ]);
 
     const { members, version } = await writeAndRead(writer);
@@ -261,9 +266,12 @@ describe('snapshots', () => {
 
 describe('v3 data', () => {
   it('applies the v3 requests in the log and ignores the v2 requests among them', async () => {
-    const dataDir = temporaryFolder();
+    const dataDir = createTestDir();
     const v3PutEntry = (value: string): { data: Buffer } => ({
-      data: message({ 4: message({ 1: 'key', 2: value }), 100: message({ 1: 7 }) }),
+      data: encodeMessage({
+        4: encodeMessage({ 1: 'key', 2: value }),
+        100: encodeMessage({ 1: 7 }),
+      }),
     });
     const writer = createLog();
     writer.entries([
@@ -285,7 +293,7 @@ describe('v3 data', () => {
   });
 
   it('reads the database received from the leader if etcd was killed before installing it', async () => {
-    const dataDir = temporaryFolder();
+    const dataDir = createTestDir();
     const writer = createLog();
     writer.entries([putEntry('a', 'x')]);
     const receivedDatabase = new DatabaseFile({
@@ -310,10 +318,10 @@ describe('v3 data', () => {
   });
 
   it('takes password hashes from the database for old releases, and fails if one is missing', async () => {
-    const dataDir = temporaryFolder();
+    const dataDir = createTestDir();
     const writer = createLog();
     const userAddEntry = (name: string) => ({
-      data: message({ 1100: message({ 1: name, 2: 'pw' }) }),
+      data: encodeMessage({ 1100: encodeMessage({ 1: name, 2: 'pw' }) }),
     });
     const hashedUser = { name: 'alice', password: 'HASH', roles: [], noPassword: false };
     const progress = { compactRevision: 0, appliedIndex: 0, appliedTerm: 0 };
@@ -341,7 +349,7 @@ describe('v3 data', () => {
 
 describe('corrupt etcd data', () => {
   it('reports the file, offset and last readable entry, and does not advise deleting anything', async () => {
-    const dataDir = temporaryFolder();
+    const dataDir = createTestDir();
     const writer = createLog();
     const [[name, validBytes]] = [...writer.files] as [[string, Buffer]];
     writer.entries([putEntry('a', 'one'), putEntry('b', 'two')]);
@@ -366,7 +374,7 @@ describe('corrupt etcd data', () => {
   });
 
   it('rejects a log file far larger than any that etcd writes', async () => {
-    const dataDir = temporaryFolder();
+    const dataDir = createTestDir();
     createLog().write(dataDir);
     const path = join(dataDir, 'member', 'wal', segmentName(0, 0));
     truncateSync(path, 2 ** 30 + 1);
@@ -378,7 +386,7 @@ describe('corrupt etcd data', () => {
   });
 
   it('rejects an oversized .snap file instead of falling back to an older one', async () => {
-    const dataDir = temporaryFolder();
+    const dataDir = createTestDir();
     createLog().write(dataDir);
     const path = join(dataDir, 'member', 'snap', '0000000000000001-0000000000000001.snap');
     writeFileSync(path, '');
@@ -390,7 +398,7 @@ describe('corrupt etcd data', () => {
   });
 
   it('reports unreadable files as E_ETCD_ACCESS, not as corruption', async () => {
-    const dataDir = temporaryFolder();
+    const dataDir = createTestDir();
     createLog().write(dataDir);
     rmSync(join(dataDir, 'member', 'snap'), { recursive: true });
 
@@ -426,7 +434,7 @@ describe('data from a newer etcd version', () => {
     ['its cluster version', [{ data: versionRequest }], 'was written by etcd 3.8'],
     [
       'an unknown request',
-      [{ data: message({ 1303: message({ 1: 'x' }) }) }],
+      [{ data: encodeMessage({ 1303: encodeMessage({ 1: 'x' }) }) }],
       'a newer version of etcd (1303)',
     ],
     ['an unknown entry type', [{ type: 2, data: Buffer.alloc(0) }], 'unknown type 2'],

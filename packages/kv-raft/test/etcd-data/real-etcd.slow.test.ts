@@ -8,15 +8,21 @@ import { randomPrng, seededPrng, silentLogger, systemClock } from '@corral/kit';
 import { RecordingLog } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { backUp } from '../../src/backup/backup.js';
-import { bringData } from '../../src/etcd-data/bring-data.js';
+import { importData } from '../../src/etcd-data/bring-data.js';
 import { hasV3Keys, readEtcdData } from '../../src/etcd-data/state.js';
 import { Connection } from '../fuzz/both.js';
 import { randomRequest } from '../fuzz/requests.js';
-import { checksums, fill, served, startOn, writeFixture } from '../support/etcd-data.js';
-import { exchange, form, get, parsed } from '../support/exchange.js';
+import {
+  checksums,
+  writeV2Data,
+  readV2State,
+  startWithDataDir,
+  writeFixture,
+} from '../support/etcd-data.js';
+import { exchange, sendForm, get, parseV2Response } from '../support/exchange.js';
 import type { V2Node } from '../support/exchange.js';
 import { V3Client } from '../support/v3-client.js';
-import { cleanEnvironment, etcdFound, etcdctlFound, startEtcd } from '../support/programs.js';
+import { cleanEnvironment, hasEtcd, hasEtcdctl, startEtcd } from '../support/programs.js';
 
 const seed = Number(process.env['FUZZ_SEED'] ?? randomPrng().below(2 ** 31));
 const randomRequestCount = 600;
@@ -37,7 +43,7 @@ function normalizeOrder(tree: V2Node): unknown {
 }
 
 // The tests run concurrently, because most of them wait for a key to expire.
-describe.runIf(etcdFound)('importing from a real etcd 3.4', { concurrent: true }, () => {
+describe.runIf(hasEtcd)('importing from a real etcd 3.4', { concurrent: true }, () => {
   it.each([
     ['SIGKILL', 'its log', 1, []],
     ['SIGTERM', 'a snapshot and its log', 7, ['--snapshot-count', '50']],
@@ -46,16 +52,16 @@ describe.runIf(etcdFound)('importing from a real etcd 3.4', { concurrent: true }
     async (signal, _source, rounds, args) => {
       await using etcd = await startEtcd(args);
       const { dataDir } = etcd;
-      await fill(etcd.url, rounds);
-      const before = await served(etcd.url);
-      await etcd.end(signal);
+      await writeV2Data(etcd.url, rounds);
+      const before = await readV2State(etcd.url);
+      await etcd.stop(signal);
       const checksumsBefore = checksums(dataDir);
       if (signal === 'SIGTERM' && process.env['UPDATE_GOLDENS'] === '1')
         writeFixture(dataDir, before);
 
-      const member = await startOn(dataDir);
+      const member = await startWithDataDir(dataDir);
       const url = member.clientUrls[0]!;
-      const after = await served(url);
+      const after = await readV2State(url);
       const watchPath = `/v2/keys/app?wait=true&recursive=true&waitIndex=`;
       const watchResponse = await get(
         url,
@@ -71,7 +77,7 @@ describe.runIf(etcdFound)('importing from a real etcd 3.4', { concurrent: true }
 
       expect(after.tree).toEqual(before.tree);
       expect(after.index).toBeGreaterThanOrEqual(before.index);
-      expect(parsed(watchResponse).node?.key).toMatch(/^\/app\//);
+      expect(parseV2Response(watchResponse).node?.key).toMatch(/^\/app\//);
       expect(JSON.parse(userResponse.body)).toMatchObject({
         user: 'alice',
         roles: [{ role: 'app' }],
@@ -91,12 +97,12 @@ describe.runIf(etcdFound)('importing from a real etcd 3.4', { concurrent: true }
         const response = await connection.send(randomRequest(prng, index));
         index = Math.max(index, Number(response.index ?? 0));
       }
-      const before = await served(etcd.url);
-      await etcd.end('SIGKILL');
+      const before = await readV2State(etcd.url);
+      await etcd.stop('SIGKILL');
 
       const { state } = await readEtcdData({ dataDir }, silentLogger);
-      const member = await startOn(dataDir);
-      const after = await served(member.clientUrls[0]!);
+      const member = await startWithDataDir(dataDir);
+      const after = await readV2State(member.clientUrls[0]!);
       await member.stop({ graceMs: 0 });
 
       expect(normalizeOrder(after.tree)).toEqual(normalizeOrder(before.tree));
@@ -118,7 +124,7 @@ describe.runIf(etcdFound)('importing from a real etcd 3.4', { concurrent: true }
       const body = JSON.stringify({ key, value });
       await exchange(etcd.url, { method: 'POST', path: '/v3/kv/put', body });
     }
-    await etcd.end('SIGTERM');
+    await etcd.stop('SIGTERM');
     const log = new RecordingLog();
 
     await readEtcdData({ dataDir }, log);
@@ -148,10 +154,10 @@ describe.runIf(etcdFound)('importing from a real etcd 3.4', { concurrent: true }
       await etcdClient.call('txn', txn);
       const allKeys = { key: '\0', rangeEnd: '\0' };
       const before = await etcdClient.call('range', allKeys);
-      await etcd.end(signal);
+      await etcd.stop(signal);
       const checksumsBefore = checksums(dataDir);
 
-      const member = await startOn(dataDir, ['--enable-v3']);
+      const member = await startWithDataDir(dataDir, ['--enable-v3']);
       using client = new V3Client(member.clientUrls[0]!);
       const after = await client.call('range', allKeys);
       const lease = await client.call('leaseTimeToLive', { id: 7n, keys: true });
@@ -162,7 +168,7 @@ describe.runIf(etcdFound)('importing from a real etcd 3.4', { concurrent: true }
       const pastEvents = await watch.next();
       const put = await client.call('put', { key: 'new' });
       await member.stop({ graceMs: 0 });
-      const restarted = await startOn(dataDir, ['--enable-v3']);
+      const restarted = await startWithDataDir(dataDir, ['--enable-v3']);
       using restartedClient = new V3Client(restarted.clientUrls[0]!);
       const { count } = await restartedClient.call('range', allKeys);
       await restarted.stop({ graceMs: 0 });
@@ -185,19 +191,19 @@ describe.runIf(etcdFound)('importing from a real etcd 3.4', { concurrent: true }
     await using etcd = await startEtcd();
     const { dataDir } = etcd;
 
-    await expect(startOn(dataDir)).rejects.toMatchObject({
+    await expect(startWithDataDir(dataDir)).rejects.toMatchObject({
       code: 'E_ETCD_RUNNING',
       message: expect.stringContaining(`a real etcd is using ${dataDir}`) as string,
     });
     const deps = { clock: systemClock, logger: silentLogger, pid: process.pid };
-    await expect(bringData(dataDir, deps)).rejects.toMatchObject({ code: 'E_ETCD_RUNNING' });
-    await form(etcd.url, 'PUT', '/v2/keys/a', 'value=live');
+    await expect(importData(dataDir, deps)).rejects.toMatchObject({ code: 'E_ETCD_RUNNING' });
+    await sendForm(etcd.url, 'PUT', '/v2/keys/a', 'value=live');
     const to = { dataDir: `${dataDir}-copy` };
     await backUp({ from: { dataDir }, to, prng: seededPrng(1), ...deps });
-    const member = await startOn(to.dataDir, ['--force-new-cluster']);
+    const member = await startWithDataDir(to.dataDir, ['--force-new-cluster']);
     const [backupData, originalData] = [
-      await served(member.clientUrls[0]!),
-      await served(etcd.url),
+      await readV2State(member.clientUrls[0]!),
+      await readV2State(etcd.url),
     ];
     await member.stop({ graceMs: 0 });
 
@@ -208,16 +214,16 @@ describe.runIf(etcdFound)('importing from a real etcd 3.4', { concurrent: true }
   it('rejects a data directory that etcd wrote to after the import', async () => {
     await using first = await startEtcd();
     const { dataDir } = first;
-    await first.end('SIGTERM');
-    await (await startOn(dataDir)).stop({ graceMs: 0 });
+    await first.stop('SIGTERM');
+    await (await startWithDataDir(dataDir)).stop({ graceMs: 0 });
     await using restarted = await startEtcd(['--data-dir', dataDir]);
-    await restarted.end('SIGTERM');
-    await (await startOn(dataDir)).stop({ graceMs: 0 });
+    await restarted.stop('SIGTERM');
+    await (await startWithDataDir(dataDir)).stop({ graceMs: 0 });
     await using third = await startEtcd(['--data-dir', dataDir]);
-    await fill(third.url, 0);
-    await third.end('SIGTERM');
+    await writeV2Data(third.url, 0);
+    await third.stop('SIGTERM');
 
-    await expect(startOn(dataDir)).rejects.toMatchObject({
+    await expect(startWithDataDir(dataDir)).rejects.toMatchObject({
       code: 'E_ETCD_CHANGED',
       message: expect.stringMatching(
         /contains \d+ later writes of a real etcd .* start with --data-dir .*real\.corral\. /,
@@ -225,24 +231,24 @@ describe.runIf(etcdFound)('importing from a real etcd 3.4', { concurrent: true }
     });
   });
 
-  it.runIf(etcdctlFound).each([['50'], ['100000']])(
+  it.runIf(hasEtcdctl).each([['50'], ['100000']])(
     'serves the same data as etcd from an etcdctl backup, with a snapshot every %s entries',
     async (snapshotCount) => {
       await using etcd = await startEtcd(['--snapshot-count', snapshotCount]);
       const { dataDir } = etcd;
       const [backupDir, etcdRestoreDir] = [`${dataDir}-copy`, `${dataDir}-theirs`];
-      await fill(etcd.url, 7);
-      await etcd.end('SIGTERM');
+      await writeV2Data(etcd.url, 7);
+      await etcd.stop('SIGTERM');
       const args = ['backup', '--data-dir', dataDir, '--backup-dir', backupDir];
       const env = cleanEnvironment({ ETCDCTL_API: '2' });
       await promisify(execFile)('etcdctl', args, { env });
       cpSync(backupDir, etcdRestoreDir, { recursive: true });
       await using restored = await startEtcd(['--data-dir', etcdRestoreDir, '--force-new-cluster']);
-      const expected = await served(restored.url);
+      const expected = await readV2State(restored.url);
 
-      await expect(startOn(backupDir)).rejects.toMatchObject({ code: 'E_ETCD_MEMBERS' });
-      const member = await startOn(backupDir, ['--force-new-cluster']);
-      const after = await served(member.clientUrls[0]!);
+      await expect(startWithDataDir(backupDir)).rejects.toMatchObject({ code: 'E_ETCD_MEMBERS' });
+      const member = await startWithDataDir(backupDir, ['--force-new-cluster']);
+      const after = await readV2State(member.clientUrls[0]!);
       await member.stop({ graceMs: 0 });
 
       expect(after.tree).toEqual(expected.tree);

@@ -6,11 +6,11 @@ import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import { expect, it, vi } from 'vitest';
 import { V3Machine } from '../../src/api/v3/machine/v3-machine.js';
 import { inUseError } from '../../src/disk/errors.js';
-import type { holdDataDir } from '../../src/disk/hold.js';
+import type { acquireDataDir } from '../../src/disk/hold.js';
 import type * as InitialData from '../../src/etcd-data/initial-data.js';
 import { restoreSnapshot } from '../../src/etcd-data/restore.js';
 import { EtcdState } from '../../src/etcd-data/state.js';
-import { temporaryFolder } from '../support/temporary-folder.js';
+import { createTestDir } from '../support/temporary-folder.js';
 
 const otherRestore = vi.hoisted(() => ({ file: '', isAtWork: false }));
 
@@ -24,13 +24,13 @@ vi.mock('../../src/etcd-data/initial-data.js', async (importOriginal) => ({
 }));
 
 vi.mock('../../src/disk/hold.js', () => ({
-  holdDataDir: (({ dataDir }) => {
+  acquireDataDir: (({ dataDir }) => {
     const file = join(dataDir, otherRestore.file);
     mkdirSync(dirname(file), { recursive: true });
     writeFileSync(file, 'theirs');
     if (otherRestore.isAtWork) return Promise.reject(inUseError(dataDir, 'process 7', 7));
     return Promise.resolve({ confirm: () => undefined, release: () => undefined });
-  }) satisfies typeof holdDataDir,
+  }) satisfies typeof acquireDataDir,
 }));
 
 it.each([
@@ -39,7 +39,7 @@ it.each([
 ])(
   'does not touch the files of a concurrent restore that %s',
   async (_scenario, otherState, message) => {
-    const dir = temporaryFolder();
+    const dir = createTestDir();
     Object.assign(otherRestore, otherState);
     const dataDir = join(dir, 'a');
     const path = join(dir, 'snapshot.db');

@@ -14,16 +14,16 @@ import { seededPrng, silentLogger, systemClock } from '@corral/kit';
 import { RecordingLog } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { backUp } from '../../src/backup/backup.js';
-import { holdDataDir } from '../../src/disk/hold.js';
+import { acquireDataDir } from '../../src/disk/hold.js';
 import { segmentName } from '../../src/disk/segment.js';
 import { snapshotName } from '../../src/disk/snapshots.js';
 import { createFromEtcd } from '../../src/etcd-data/new-member.js';
 import { isEtcdData } from '../../src/etcd-data/recognise.js';
 import { readEtcdData } from '../../src/etcd-data/state.js';
-import { checksums, layFixture, served, startOn } from '../support/etcd-data.js';
+import { checksums, unpackFixture, readV2State, startWithDataDir } from '../support/etcd-data.js';
 import { EtcdLogWriter, memberChange, snapshotFile, v2Request } from '../support/etcd-files.js';
-import { form, get, parsed } from '../support/exchange.js';
-import { temporaryFolder } from '../support/temporary-folder.js';
+import { sendForm, get, parseV2Response } from '../support/exchange.js';
+import { createTestDir } from '../support/temporary-folder.js';
 
 const stopOptions = { graceMs: 0 };
 
@@ -45,26 +45,26 @@ function writeEtcdDataDir(dataDir: string, count: number): void {
 
 describe('importing the data of a real etcd 3.4', () => {
   it('serves the data from a sibling directory across restarts, without modifying the original', async () => {
-    const dataDir = join(temporaryFolder(), 'real');
-    const before = layFixture(dataDir);
+    const dataDir = join(createTestDir(), 'real');
+    const before = unpackFixture(dataDir);
     const checksumsBefore = checksums(dataDir);
     const log = new RecordingLog();
 
-    const first = await startOn(dataDir, [], log);
-    const after = await served(first.clientUrls[0]!);
-    await form(first.clientUrls[0]!, 'PUT', '/v2/keys/new', 'value=1');
+    const first = await startWithDataDir(dataDir, [], log);
+    const after = await readV2State(first.clientUrls[0]!);
+    await sendForm(first.clientUrls[0]!, 'PUT', '/v2/keys/new', 'value=1');
     await first.stop(stopOptions);
-    const second = await startOn(dataDir, [], log);
+    const second = await startWithDataDir(dataDir, [], log);
     const newKey = await get(second.clientUrls[0]!, '/v2/keys/new');
     await second.stop(stopOptions);
     const checksumsAfter = checksums(dataDir);
     // Deleting the original directory must not cause a fresh start.
     rmSync(dataDir, { recursive: true });
-    const third = await startOn(dataDir, [], log);
+    const third = await startWithDataDir(dataDir, [], log);
     await third.stop(stopOptions);
 
     expect(after.tree).toEqual(before.tree);
-    expect(parsed(newKey).node?.value).toBe('1');
+    expect(parseV2Response(newKey).node?.value).toBe('1');
     expect([second.memberId, third.memberId]).toEqual([first.memberId, first.memberId]);
     const logText = log.lines.map(({ message }) => message).join('\n');
     expect(logText).toContain(`of a real etcd 3.4 from ${dataDir}, which was not modified`);
@@ -73,13 +73,13 @@ describe('importing the data of a real etcd 3.4', () => {
   });
 
   it('rejects a directory whose data was replaced by another etcd’s after the import', async () => {
-    const dataDir = join(temporaryFolder(), 'real');
-    layFixture(dataDir);
-    await (await startOn(dataDir)).stop(stopOptions);
+    const dataDir = join(createTestDir(), 'real');
+    unpackFixture(dataDir);
+    await (await startWithDataDir(dataDir)).stop(stopOptions);
     rmSync(dataDir, { recursive: true });
     writeEtcdDataDir(dataDir, 1);
 
-    await expect(startOn(dataDir)).rejects.toMatchObject({
+    await expect(startWithDataDir(dataDir)).rejects.toMatchObject({
       code: 'E_ETCD_CHANGED',
       message: expect.stringContaining(`${dataDir} contains keys of another real etcd`) as string,
     });
@@ -89,32 +89,32 @@ describe('importing the data of a real etcd 3.4', () => {
     ['log files', (dataDir: string) => rmSync(join(dataDir, 'member', 'wal', segmentName(0, 0)))],
     ['entries in the middle of a log file', () => undefined],
   ])('detects later writes even if etcd has since purged %s', async (_scenario, purge) => {
-    const dataDir = join(temporaryFolder(), 'real');
+    const dataDir = join(createTestDir(), 'real');
     writeEtcdDataDir(dataDir, 1);
-    await (await startOn(dataDir)).stop(stopOptions);
+    await (await startWithDataDir(dataDir)).stop(stopOptions);
     const writer = new EtcdLogWriter({ memberId: 1n, version: 3 });
     // The leader sent a snapshot that covers all earlier entries.
-    writer.goBackTo(10);
+    writer.rewindTo(10);
     writer.entries([{ data: v2Request({ method: 'PUT', path: '/1/a', value: 'later' }) }]);
     writer.cut();
     writer.write(dataDir, { [snapshotName({ term: 1, index: 9 })]: snapshotFile(9, 1, {}) });
     purge(dataDir);
 
-    await expect(startOn(dataDir)).rejects.toMatchObject({
+    await expect(startWithDataDir(dataDir)).rejects.toMatchObject({
       code: 'E_ETCD_CHANGED',
       message: expect.stringContaining(`${dataDir} contains later writes of a real etcd`) as string,
     });
   });
 
   it('continues with a warning if the original has become unreadable', async () => {
-    const dataDir = join(temporaryFolder(), 'real');
+    const dataDir = join(createTestDir(), 'real');
     writeEtcdDataDir(dataDir, 1);
-    await (await startOn(dataDir)).stop(stopOptions);
+    await (await startWithDataDir(dataDir)).stop(stopOptions);
     const path = join(dataDir, 'member', 'wal', segmentName(0, 0));
     writeFileSync(path, Buffer.from(readFileSync(path)).fill('?', 28, 29));
     const log = new RecordingLog();
 
-    await (await startOn(dataDir, [], log)).stop(stopOptions);
+    await (await startWithDataDir(dataDir, [], log)).stop(stopOptions);
 
     const warnings = log.lines.filter(({ level }) => level === 'warn');
     expect(warnings.map(({ message }) => message)).toContainEqual(
@@ -125,13 +125,13 @@ describe('importing the data of a real etcd 3.4', () => {
   });
 
   it('imports into siblings of both the data directory and a separate WAL directory', async () => {
-    const dir = temporaryFolder();
+    const dir = createTestDir();
     const [dataDir, walDir] = [join(dir, 'real'), join(dir, 'log')];
-    const before = layFixture(dataDir);
+    const before = unpackFixture(dataDir);
     renameSync(join(dataDir, 'member', 'wal'), walDir);
 
-    const member = await startOn(dataDir, ['--wal-dir', walDir]);
-    const after = await served(member.clientUrls[0]!);
+    const member = await startWithDataDir(dataDir, ['--wal-dir', walDir]);
+    const after = await readV2State(member.clientUrls[0]!);
     await member.stop(stopOptions);
 
     expect(after.tree).toEqual(before.tree);
@@ -141,12 +141,12 @@ describe('importing the data of a real etcd 3.4', () => {
   });
 
   it('completes an import that was interrupted by a kill', async () => {
-    const dir = temporaryFolder();
+    const dir = createTestDir();
     const [dataDir, walDir] = [join(dir, 'real'), join(dir, 'log')];
-    const before = layFixture(dataDir);
+    const before = unpackFixture(dataDir);
     renameSync(join(dataDir, 'member', 'wal'), walDir);
     const args = ['--wal-dir', walDir];
-    const first = await startOn(dataDir, args);
+    const first = await startWithDataDir(dataDir, args);
     await first.stop(stopOptions);
     // Simulate a kill just before the last step: the log exists, but member.tmp has not been
     // renamed yet.
@@ -163,8 +163,8 @@ describe('importing the data of a real etcd 3.4', () => {
     const newMember = { peerUrls: [], token: `corral ${data.memberId}` };
     await createFromEtcd({ ...diskOptions, logger: silentLogger }, data, newMember);
 
-    const second = await startOn(dataDir, args);
-    const after = await served(second.clientUrls[0]!);
+    const second = await startWithDataDir(dataDir, args);
+    const after = await readV2State(second.clientUrls[0]!);
     await second.stop(stopOptions);
 
     expect(after.tree).toEqual(before.tree);
@@ -172,9 +172,9 @@ describe('importing the data of a real etcd 3.4', () => {
   });
 
   it('creates a backup that starts as a single-member cluster', async () => {
-    const dir = temporaryFolder();
+    const dir = createTestDir();
     const [dataDir, backupDir] = [join(dir, 'real'), join(dir, 'copy')];
-    const before = layFixture(dataDir);
+    const before = unpackFixture(dataDir);
     const checksumsBefore = checksums(dir);
 
     await backUp({
@@ -185,8 +185,8 @@ describe('importing the data of a real etcd 3.4', () => {
       logger: silentLogger,
       pid: process.pid,
     });
-    const member = await startOn(backupDir, ['--force-new-cluster']);
-    const after = await served(member.clientUrls[0]!);
+    const member = await startWithDataDir(backupDir, ['--force-new-cluster']);
+    const after = await readV2State(member.clientUrls[0]!);
     await member.stop(stopOptions);
 
     expect(after.tree).toEqual(before.tree);
@@ -195,11 +195,11 @@ describe('importing the data of a real etcd 3.4', () => {
 });
 
 it('does not back up into a directory that another process holds', async () => {
-  const dir = temporaryFolder();
+  const dir = createTestDir();
   const [dataDir, backupDir] = [join(dir, 'real'), join(dir, 'copy')];
-  layFixture(dataDir);
+  unpackFixture(dataDir);
   const deps = { clock: systemClock, logger: silentLogger, pid: process.pid };
-  const lock = await holdDataDir({ dataDir: backupDir, ...deps });
+  const lock = await acquireDataDir({ dataDir: backupDir, ...deps });
   onTestFinished(() => lock.release());
 
   const backupPromise = backUp({
@@ -215,17 +215,17 @@ it('does not back up into a directory that another process holds', async () => {
 
 describe('importing one member of a multi-member cluster', () => {
   it('is rejected with migration instructions, and succeeds with --force-new-cluster', async () => {
-    const dataDir = join(temporaryFolder(), 'real');
+    const dataDir = join(createTestDir(), 'real');
     writeEtcdDataDir(dataDir, 3);
 
-    await expect(startOn(dataDir)).rejects.toMatchObject({
+    await expect(startWithDataDir(dataDir)).rejects.toMatchObject({
       code: 'E_ETCD_MEMBERS',
       message: expect.stringMatching(
         /one of 3 members .* start once with --force-new-cluster on the directory of a member .*"etcdctl member add n2 http:\/\/10\.0\.0\.2:2380" or "etcdctl member add n3 /,
       ) as string,
     });
     expect(existsSync(`${dataDir}.corral`)).toBe(false);
-    const member = await startOn(dataDir, ['--force-new-cluster']);
+    const member = await startWithDataDir(dataDir, ['--force-new-cluster']);
     const url = member.clientUrls[0]!;
     const [membersResponse, keyResponse] = [
       await get(url, '/v2/members'),
@@ -237,17 +237,17 @@ describe('importing one member of a multi-member cluster', () => {
       members: [{ id: member.memberId, peerURLs: ['http://10.0.0.1:2380'] }],
     });
     expect((JSON.parse(membersResponse.body) as { members: unknown[] }).members).toHaveLength(1);
-    expect(parsed(keyResponse).node?.value).toBe('kept');
+    expect(parseV2Response(keyResponse).node?.value).toBe('kept');
   });
 });
 
 describe('the import target directory', () => {
   it('is reported with an alternative if it cannot be written', async () => {
-    const dataDir = join(temporaryFolder(), 'real');
+    const dataDir = join(createTestDir(), 'real');
     writeEtcdDataDir(dataDir, 1);
     writeFileSync(`${dataDir}.corral`, 'a file');
 
-    await expect(startOn(dataDir)).rejects.toMatchObject({
+    await expect(startWithDataDir(dataDir)).rejects.toMatchObject({
       code: 'E_ETCD_PLACE',
       message: expect.stringMatching(
         /EEXIST.*copy it to another location: run "etcd2 backup --data-dir .*real --backup-dir DIR"/,
@@ -256,15 +256,15 @@ describe('the import target directory', () => {
   });
 
   it('is rejected if it would be on another file system', async ({ skip }) => {
-    const dir = temporaryFolder();
+    const dir = createTestDir();
     const otherMount = existsSync('/dev/shm') ? '/dev/shm' : dir;
     const isOtherFs = statSync(otherMount).dev !== statSync(dir).dev;
     if (!isOtherFs) skip('there is no second file system in /dev/shm');
-    const volume = temporaryFolder(otherMount);
+    const volume = createTestDir(otherMount);
     writeEtcdDataDir(volume, 1);
     symlinkSync(volume, join(dir, 'real'));
 
-    await expect(startOn(join(dir, 'real'))).rejects.toMatchObject({
+    await expect(startWithDataDir(join(dir, 'real'))).rejects.toMatchObject({
       code: 'E_ETCD_PLACE',
       message: expect.stringContaining(
         'on another file system. To migrate the data, copy',

@@ -1,9 +1,9 @@
 // Sends the same request to two servers and reports where their responses differ.
 import { Agent, request as httpRequest } from 'node:http';
 import type { IncomingMessage } from 'node:http';
-import type { Asked } from '../support/exchange.js';
+import type { RawRequest } from '../support/exchange.js';
 
-export type Reply = {
+export type FuzzResponse = {
   readonly status: number;
   readonly index: string | undefined;
   readonly type: string | undefined;
@@ -23,7 +23,7 @@ export class Connection implements Disposable {
     this.#url = new URL(url);
   }
 
-  async send(spec: Asked): Promise<Reply> {
+  async send(spec: RawRequest): Promise<FuzzResponse> {
     const response = await this.#open(spec);
     const head = {
       status: response.statusCode ?? 0,
@@ -43,7 +43,7 @@ export class Connection implements Disposable {
     this.#agent.destroy();
   }
 
-  #open({ method, path, headers, body }: Asked): Promise<IncomingMessage> {
+  #open({ method, path, headers, body }: RawRequest): Promise<IncomingMessage> {
     const { hostname, port } = this.#url;
     const length = body === undefined ? {} : { 'Content-Length': Buffer.byteLength(body) };
     return new Promise((resolve, reject) => {
@@ -67,7 +67,11 @@ export class Connection implements Disposable {
 }
 
 /** Returns undefined if the responses are equivalent. */
-export function disagreement(spec: Asked, ours: Reply, theirs: Reply): string | undefined {
+export function describeDifference(
+  spec: RawRequest,
+  ours: FuzzResponse,
+  theirs: FuzzResponse,
+): string | undefined {
   const [oursText = '', theirsText = ''] = [ours, theirs].map((response) =>
     JSON.stringify(toComparable(spec, response)),
   );
@@ -85,7 +89,7 @@ export function disagreement(spec: Asked, ours: Reply, theirs: Reply): string | 
  * For /v2/keys, compares everything that is deterministic. For other paths, compares at most the
  * status and content type.
  */
-function toComparable(spec: Asked, { status, index, type, body }: Reply): unknown {
+function toComparable(spec: RawRequest, { status, index, type, body }: FuzzResponse): unknown {
   if (!spec.path.startsWith('/v2/keys')) {
     const isServerSpecific = /^\/(metrics|debug|health)/.test(spec.path);
     return isServerSpecific ? { status } : { status, type };
@@ -113,7 +117,7 @@ function maskVariableParts(body: string): string {
   );
 }
 
-function isWatch(spec: Asked, response: IncomingMessage): boolean {
+function isWatch(spec: RawRequest, response: IncomingMessage): boolean {
   const mayWait = spec.method === 'GET' && spec.path.includes('wait=');
   return mayWait && response.statusCode === 200;
 }

@@ -3,7 +3,7 @@
 // (";" between pairs, a TTL beyond 64 bits, names that differ only in invalid UTF-8), membership
 // changes, and TTLs that would expire during the run.
 import type { Prng } from '@corral/kit';
-import type { Asked } from '../support/exchange.js';
+import type { RawRequest } from '../support/exchange.js';
 import { formType } from '../support/exchange.js';
 
 const methods = ['GET', 'PUT', 'POST', 'DELETE', 'HEAD'] as const;
@@ -127,7 +127,7 @@ const headers: readonly (readonly [string, string])[] = [
  * Returns the requests that delete everything that random requests may have created. `listedKeys`
  * are the keys that the store lists.
  */
-export function sweep(listedKeys: readonly string[]): readonly Asked[] {
+export function cleanupRequests(listedKeys: readonly string[]): readonly RawRequest[] {
   const paths = [
     ...keyNames.slice().sort(),
     ...listedKeys.filter((key) => /^\/\d+$/.test(key)).sort(),
@@ -139,7 +139,7 @@ export function sweep(listedKeys: readonly string[]): readonly Asked[] {
 }
 
 /** `index` is a recent store index, for use in conditions. */
-export function randomRequest(prng: Prng, index: number): Asked {
+export function randomRequest(prng: Prng, index: number): RawRequest {
   const method = prng.below(25) === 0 ? pick(prng, rareMethods) : pick(prng, methods);
   const query = prng.below(3) === 0 ? '' : `?${randomPairs(prng, index)}`;
   const path = (prng.below(12) === 0 ? pick(prng, otherPaths) : randomKey(prng)) + query;

@@ -4,13 +4,13 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
-import { poll, processFigures, systemClock } from '@corral/kit';
+import { poll, collectProcessMetrics, systemClock } from '@corral/kit';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { sharedCluster } from '../support/etcd2.js';
-import { form, get } from '../support/exchange.js';
+import { sendForm, get } from '../support/exchange.js';
 
 const requestedClients = Number(process.env['HOSTILE_CLIENTS'] ?? 1_500);
-const descriptorLimit = (await processFigures()).get('process_max_fds') ?? Infinity;
+const descriptorLimit = (await collectProcessMetrics()).get('process_max_fds') ?? Infinity;
 const clientCount = Math.min(requestedClients, descriptorLimit - 500);
 
 console.log(`hostile clients: ${clientCount} (HOSTILE_CLIENTS; ${descriptorLimit} descriptors)`);
@@ -49,7 +49,12 @@ function fetchMetric(name: string): Promise<readonly number[]> {
 /** Sends `count` writes to each member. */
 async function writeEverywhere(count: number): Promise<void> {
   for (let i = 0; i < count * plan.length; i += 1) {
-    const response = await form(plan[i % plan.length]!.url, 'PUT', '/v2/keys/other', `value=${i}`);
+    const response = await sendForm(
+      plan[i % plan.length]!.url,
+      'PUT',
+      '/v2/keys/other',
+      `value=${i}`,
+    );
     expect([200, 201]).toContain(response.status);
   }
 }
@@ -102,13 +107,14 @@ describe('a cluster under hostile clients', () => {
         what: 'all watchers',
       });
 
-      await form(plan[0]!.url, 'PUT', '/v2/keys/seen', 'value=now');
+      await sendForm(plan[0]!.url, 'PUT', '/v2/keys/seen', 'value=now');
       await poll(() => (notifiedCount === clientCount ? true : undefined), {
         ...pollOptions,
         what: 'the event',
       });
       const largeForm = `value=${'x'.repeat(1024 * 1024)}`;
-      for (let i = 0; i < 16; i += 1) await form(plan[0]!.url, 'PUT', '/v2/keys/big', largeForm);
+      for (let i = 0; i < 16; i += 1)
+        await sendForm(plan[0]!.url, 'PUT', '/v2/keys/big', largeForm);
       // Clients that do not read are disconnected, and can resume by index.
       await poll(() => hasWatcherCount(0), {
         ...pollOptions,

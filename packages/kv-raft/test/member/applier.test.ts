@@ -5,14 +5,14 @@ import { Applier } from '../../src/member/applier.js';
 import { LongCommand } from '../../src/member/machine.js';
 import { encodeChangeContext, publishCommand } from '../../src/member/members.js';
 import { encodeRequest } from '../../src/disk/request-codec.js';
-import { nobody, snapshotOf } from '../support/applying.js';
+import { noopListener, takeSnapshot } from '../support/applying.js';
 import type { V3Command } from '../../src/disk/request-codec.js';
 import { StateReader } from '../../src/disk/state-snapshot.js';
-import { Counter, add, addSlowly } from '../support/counter.js';
+import { Counter, addCommand, slowAddCommand } from '../support/counter.js';
 import { setEntry } from '../support/entries.js';
-import { set } from '../support/test-cluster.js';
+import { setCommand } from '../support/test-cluster.js';
 
-function createApplier(v3?: Counter): { applier: Applier; told: string[] } {
+function createApplier(v3?: Counter): { applier: Applier; events: string[] } {
   const events: string[] = [];
   const applier = new Applier(
     {
@@ -25,7 +25,7 @@ function createApplier(v3?: Counter): { applier: Applier; told: string[] } {
     },
     { v3 },
   );
-  return { applier, told: events };
+  return { applier, events };
 }
 
 function membershipEntry(index: number, kind: MembershipChange['kind'], node: string): Entry {
@@ -40,7 +40,7 @@ function membershipEntry(index: number, kind: MembershipChange['kind'], node: st
 
 describe('Applier', () => {
   it('applies entries in order and skips duplicate commands', () => {
-    const { applier, told: events } = createApplier();
+    const { applier, events } = createApplier();
 
     applier.apply(setEntry(1, 'a', 'first', { sequence: 1 }));
     applier.apply(setEntry(2, 'a', 'copy', { sequence: 1 }));
@@ -59,7 +59,7 @@ describe('Applier', () => {
     target.apply(setEntry(1, 'old', 'x'));
     const hashBefore = target.store.hash();
 
-    const steps = target.restoreInParts(source.snapshotMeta, snapshotOf(source));
+    const steps = target.restoreInParts(source.snapshotMeta, takeSnapshot(source));
     let pauses = 0;
     for (; steps.next().done !== true; pauses += 1) expect(target.store.hash()).toBe(hashBefore);
 
@@ -68,7 +68,7 @@ describe('Applier', () => {
   });
 
   it('expires many nodes in steps and stays busy until it is done', () => {
-    const { applier, told: events } = createApplier();
+    const { applier, events } = createApplier();
     const count = 2_500;
     for (let i = 1; i <= count; i += 1) applier.apply(setEntry(i, `k${i}`, 'x', { expiration: 5 }));
     const data = encodeRequest(
@@ -94,7 +94,7 @@ describe('Applier', () => {
 
   it('defers the cleanup after a large deletion', () => {
     const deferred: (() => void)[] = [];
-    const applier = new Applier(nobody, { defer: (run) => deferred.push(run) });
+    const applier = new Applier(noopListener, { defer: (run) => deferred.push(run) });
     const count = 2_500;
     for (let i = 1; i <= count; i += 1) {
       applier.apply(setEntry(i, `d/k${i}`, 'x', { expiration: 5 }));
@@ -123,7 +123,7 @@ describe('Applier', () => {
   });
 
   it('completes a barrier without modifying the store', () => {
-    const { applier, told: events } = createApplier();
+    const { applier, events } = createApplier();
     const data = encodeRequest({ session: 7, sequence: 4, low: 1 }, { kind: 'barrier' });
 
     applier.apply({ index: 1, term: 1, kind: 'command', data, change: undefined });
@@ -137,7 +137,7 @@ describe('Applier', () => {
     const before = applier.auth.enabled;
     const [afterEnable, afterDisable] = ['true', 'false'].map((value, i) => {
       const id = { session: 7, sequence: i + 1, low: 1 };
-      const data = encodeRequest(id, { ...set('x', value), path: '/2/enabled' } as Command);
+      const data = encodeRequest(id, { ...setCommand('x', value), path: '/2/enabled' } as Command);
       applier.apply({ index: i + 1, term: 1, kind: 'command', data, change: undefined });
       return applier.auth.enabled;
     });
@@ -146,7 +146,7 @@ describe('Applier', () => {
   });
 
   it('tracks current and removed members', () => {
-    const { applier, told: events } = createApplier();
+    const { applier, events } = createApplier();
 
     applier.apply(membershipEntry(1, 'add', 'a1'));
     applier.apply(membershipEntry(2, 'add', 'b2'));
@@ -169,7 +169,7 @@ describe('Applier', () => {
       id: 'b2',
       name: 'two',
       clientUrls: ['http://b2:2379'],
-      understands: capabilities,
+      capabilities,
     });
     const data = encodeRequest({ session: 7, sequence: 1, low: 1 }, latePublish);
 
@@ -185,7 +185,7 @@ describe('Applier', () => {
     for (let i = 2; i <= 40; i += 1) applier.apply(setEntry(i, `key-${i % 7}`, `value ${i}`));
     const other = createApplier();
 
-    other.applier.restore({ index: 40, term: 1, voters: [] }, snapshotOf(applier));
+    other.applier.restore({ index: 40, term: 1, voters: [] }, takeSnapshot(applier));
     other.applier.apply(setEntry(41, 'key-1', 'a copy', { sequence: 40 }));
 
     expect(other.applier.appliedIndex).toBe(41);
@@ -193,13 +193,13 @@ describe('Applier', () => {
     const readKeys = (instance: Applier): unknown =>
       instance.store.get('/1', { recursive: true, sorted: true });
     expect(readKeys(other.applier)).toEqual(readKeys(applier));
-    expect(other.told).toEqual(['cluster data']);
+    expect(other.events).toEqual(['cluster data']);
   });
 
   it('rejects a snapshot with the wrong index or an unreadable header', () => {
     const { applier } = createApplier();
     applier.apply(setEntry(1, 'a', 'x'));
-    const chunks = snapshotOf(applier);
+    const chunks = takeSnapshot(applier);
     const contentError = expect.objectContaining({ code: 'E_SNAPSHOT_CONTENT' }) as Error;
 
     expect(() =>
@@ -222,11 +222,15 @@ function v3Entry(index: number, command: V3Command, term = 1): Entry {
 
 describe('Applier with a v3 state machine', () => {
   it('includes v3 data in snapshots after the first v3 command, and restores it', () => {
-    const { applier, told: events } = createApplier(new Counter());
+    const { applier, events } = createApplier(new Counter());
     applier.apply(setEntry(1, 'a', 'x'));
-    const before = { meta: applier.snapshotMeta, chunks: snapshotOf(applier), has: applier.hasV3 };
-    applier.apply(v3Entry(2, add(5), 4));
-    const after = { meta: applier.snapshotMeta, chunks: snapshotOf(applier), has: applier.hasV3 };
+    const before = {
+      meta: applier.snapshotMeta,
+      chunks: takeSnapshot(applier),
+      has: applier.hasV3,
+    };
+    applier.apply(v3Entry(2, addCommand(5), 4));
+    const after = { meta: applier.snapshotMeta, chunks: takeSnapshot(applier), has: applier.hasV3 };
 
     const counter = new Counter();
     const other = createApplier(counter).applier;
@@ -252,7 +256,7 @@ describe('Applier with a v3 state machine', () => {
 
     const commands = [
       setEntry(1, 'a', 'x').data,
-      v3Entry(1, add(1)).data,
+      v3Entry(1, addCommand(1)).data,
       unknownCommand,
       malformed,
     ];
@@ -261,12 +265,12 @@ describe('Applier with a v3 state machine', () => {
     // A v2-only member accepts v3 commands here, so that the feature gate can reject them with a
     // reason.
     expect(commands.map((data) => v2Applier.accepts(data))).toEqual([true, true, true, false]);
-    expect(() => v2Applier.apply(v3Entry(1, add(1)))).toThrow('entry 1 contains v3 data');
+    expect(() => v2Applier.apply(v3Entry(1, addCommand(1)))).toThrow('entry 1 contains v3 data');
   });
 
   it('runs a long command in steps, and applies and reports nothing until it finishes', () => {
-    const { applier, told: events } = createApplier(new Counter());
-    applier.apply(v3Entry(1, addSlowly(3)));
+    const { applier, events } = createApplier(new Counter());
+    applier.apply(v3Entry(1, slowAddCommand(3)));
     const states: unknown[] = [];
     while (applier.isBusy) {
       states.push([applier.appliedIndex, events.length]);
@@ -292,11 +296,11 @@ describe('Applier with a v3 state machine', () => {
       }
     };
     const counter = Object.assign(new Counter(), { apply: () => new LongCommand(steps()) });
-    const { applier, told: events } = createApplier(counter);
-    applier.apply(v3Entry(1, addSlowly(3)));
+    const { applier, events } = createApplier(counter);
+    applier.apply(v3Entry(1, slowAddCommand(3)));
     applier.continue();
 
-    applier.restore(source.snapshotMeta, snapshotOf(source));
+    applier.restore(source.snapshotMeta, takeSnapshot(source));
     applier.continue();
 
     expect([applier.isBusy, applier.appliedIndex]).toEqual([false, 1]);
@@ -306,7 +310,7 @@ describe('Applier with a v3 state machine', () => {
 
   it('yields whenever the v3 state machine yields during a restore', () => {
     const source = createApplier(new Counter()).applier;
-    source.apply(v3Entry(1, add(5)));
+    source.apply(v3Entry(1, addCommand(5)));
     const counter = new Counter();
     const restoreInParts = function* (chunks: Iterable<Uint8Array> | undefined) {
       for (let i = 0; i < 7; i += 1) yield undefined;
@@ -314,7 +318,7 @@ describe('Applier with a v3 state machine', () => {
     };
     const { applier } = createApplier(Object.assign(counter, { restoreInParts }));
 
-    const steps = applier.restoreInParts(source.snapshotMeta, snapshotOf(source));
+    const steps = applier.restoreInParts(source.snapshotMeta, takeSnapshot(source));
     let pauses = 0;
     for (; steps.next().done !== true; pauses += 1) expect(counter.content.total).toBe(0);
 
@@ -357,13 +361,13 @@ describe('Applier snapshot metadata', () => {
       applier.apply(setEntry(applier.appliedIndex + 1, 'a', 'x', { sequence }));
     }
 
-    const { head } = new StateReader(snapshotOf(applier));
+    const { header } = new StateReader(takeSnapshot(applier));
 
-    expect(head).toMatchObject({ index: 2, sessions: [[7, 1, 2, [1, 2]]] });
+    expect(header).toMatchObject({ index: 2, sessions: [[7, 1, 2, [1, 2]]] });
   });
 
   it("counts the applied bytes, and advances past a leader's empty entry", () => {
-    const { applier, told: events } = createApplier();
+    const { applier, events } = createApplier();
     const empty = { ...membershipEntry(3, 'add', 'a1'), kind: 'empty', change: undefined } as const;
     const entries = [setEntry(1, 'a', 'x'), setEntry(2, 'b', 'xyz'), empty];
     for (const entry of entries) applier.apply(entry);
@@ -377,5 +381,5 @@ describe('Applier snapshot metadata', () => {
 function createSnapshot(index: number): Uint8Array[] {
   const { applier } = createApplier();
   for (let i = 1; i <= index; i += 1) applier.apply(setEntry(i, 'a', 'x'));
-  return snapshotOf(applier);
+  return takeSnapshot(applier);
 }

@@ -2,14 +2,19 @@
 // are connected.
 import { describe, expect, it } from 'vitest';
 import type { Member } from '../../src/member/backend.js';
-import { whyNot, whyNotReady, whyUnhealthy, whyUnsafe } from '../../src/member/change-rules.js';
-import type { ChangeKind, KnownMembers, WantedChange } from '../../src/member/change-rules.js';
+import {
+  validateChange,
+  checkLearnerReady,
+  checkConnectedQuorum,
+  checkStartedQuorum,
+} from '../../src/member/change-rules.js';
+import type { ChangeKind, MembersView, RequestedChange } from '../../src/member/change-rules.js';
 
 /**
  * Parses a list of member IDs. A "?" suffix marks a member that has not started, and a "~" prefix
  * marks a learner.
  */
-function parseMembers(text: string): KnownMembers {
+function parseMembers(text: string): MembersView {
   const list = text.split(' ').map((token): Member => {
     const id = token.replace(/[?~]/g, '');
     const name = token.includes('?') ? '' : `name-${id}`;
@@ -20,7 +25,7 @@ function parseMembers(text: string): KnownMembers {
   return { get, list: () => list, removed: new Set(['e9']) };
 }
 
-const makeChange = (kind: ChangeKind, id: string, url = `http://${id}:2380`): WantedChange => ({
+const makeChange = (kind: ChangeKind, id: string, url = `http://${id}:2380`): RequestedChange => ({
   kind,
   id,
   peerUrls: ['http://new', url],
@@ -46,14 +51,15 @@ describe('membership change validation', () => {
     ['addLearner', 'd4', 'http://d4', undefined],
     ['promote', 'a1', 'http://a1', 'votes-already'],
   ])('checks %s of %s with URL %s (rejection: %s)', (kind, id, url, expected) => {
-    const rejection = whyNot(makeChange(kind, id, url), parseMembers('a1 b2'));
+    const rejection = validateChange(makeChange(kind, id, url), parseMembers('a1 b2'));
 
     expect(rejection?.kind === 'learner' ? rejection.problem : rejection?.kind).toBe(expected);
   });
 
   it('rejects a second learner, but allows promoting or updating the first and adding a voter', () => {
     const members = parseMembers('a1 ~l4');
-    const validate = (kind: ChangeKind, id: string) => whyNot(makeChange(kind, id), members);
+    const validate = (kind: ChangeKind, id: string) =>
+      validateChange(makeChange(kind, id), members);
 
     expect(validate('addLearner', 'd5')).toEqual({ kind: 'learner', problem: 'too-many' });
     expect([validate('promote', 'l4'), validate('add', 'd5'), validate('update', 'l4')]).toEqual([
@@ -81,7 +87,7 @@ describe('membership change validation', () => {
       const progress = new Map(match === undefined ? [] : [['l4', { match, ...progressDefaults }]]);
       const core = { status: () => ({ progress, lastIndex: 100 }) };
 
-      const rejection = whyNotReady(
+      const rejection = checkLearnerReady(
         makeChange(kind, 'l4'),
         parseMembers(`a1 ${learnerSpec}`),
         core,
@@ -115,7 +121,7 @@ describe('the check for enough started members', () => {
   ])('checks cluster [%s] for %s of %s (rejection: %s)', (memberSpec, kind, id, expected) => {
     const reason = `re-configuration failed due to not enough started members: ${expected}`;
 
-    expect(whyUnsafe(makeChange(kind, id), parseMembers(memberSpec))).toEqual(
+    expect(checkStartedQuorum(makeChange(kind, id), parseMembers(memberSpec))).toEqual(
       expected === undefined ? undefined : { kind: 'unsafe', reason },
     );
   });
@@ -185,7 +191,7 @@ describe('the check for enough members connected for five seconds', () => {
   ])(
     'checks cluster [%s] for %s of %s (rejection: %s)',
     (memberSpec, kind, id, expected, uptimesMs) => {
-      const rejection = whyUnhealthy(
+      const rejection = checkConnectedQuorum(
         makeChange(kind, id),
         parseMembers(memberSpec),
         'a1',

@@ -9,17 +9,17 @@ const ok = 'ok';
 class Fixture {
   readonly clock = new ManualClock();
   /** The round of each ReadIndex request sent, including retries. */
-  readonly asked: number[] = [];
+  readonly requestedRounds: number[] = [];
   readonly outcomes: string[] = [];
   readonly metrics = new MemberMetrics();
-  applied = 5;
+  appliedIndex = 5;
   #round = 0;
   readonly reads = new EtcdReads({
     clock: this.clock,
     timeoutMs: 7_000,
     nextRound: () => (this.#round += 1),
-    ask: (round) => this.asked.push(round) > 0,
-    appliedIndex: () => this.applied,
+    requestReadIndex: (round) => this.requestedRounds.push(round) > 0,
+    appliedIndex: () => this.appliedIndex,
     metrics: this.metrics,
   });
 
@@ -34,13 +34,13 @@ class Fixture {
   }
 
   /** The values of the `readsFailed` and `readsSlow` metrics. */
-  get counted(): readonly (string | undefined)[] {
+  get failedAndSlowCounts(): readonly (string | undefined)[] {
     const { readsFailed, readsSlow } = this.metrics;
     return [readsFailed, readsSlow].map((counter) => counter.render().at(-1)?.split(' ')[1]);
   }
 
   /** Returns the outcomes since the last call. */
-  async told(): Promise<readonly string[]> {
+  async takeOutcomes(): Promise<readonly string[]> {
     await this.clock.advance(0);
     return this.outcomes.splice(0);
   }
@@ -53,17 +53,17 @@ describe('EtcdReads', () => {
     fixture.read('a', 'b');
     fixture.read('c');
     fixture.read('d');
-    expect(fixture.asked).toEqual([1]);
+    expect(fixture.requestedRounds).toEqual([1]);
 
     fixture.reads.confirm(2, 1);
-    expect(await fixture.told()).toEqual([]);
+    expect(await fixture.takeOutcomes()).toEqual([]);
     fixture.reads.confirm(1, 5);
-    expect(await fixture.told()).toEqual(['a ok', 'b ok']);
-    expect(fixture.asked).toEqual([1, 2]);
+    expect(await fixture.takeOutcomes()).toEqual(['a ok', 'b ok']);
+    expect(fixture.requestedRounds).toEqual([1, 2]);
     fixture.reads.confirm(2, 5);
-    expect(await fixture.told()).toEqual(['c ok', 'd ok']);
-    fixture.reads.applied();
-    expect([await fixture.told(), fixture.asked]).toEqual([[], [1, 2]]);
+    expect(await fixture.takeOutcomes()).toEqual(['c ok', 'd ok']);
+    fixture.reads.onApplied();
+    expect([await fixture.takeOutcomes(), fixture.requestedRounds]).toEqual([[], [1, 2]]);
   });
 
   it('waits for the first confirmed index to be applied, despite a leader change or timeout', async () => {
@@ -71,18 +71,18 @@ describe('EtcdReads', () => {
     fixture.read('a');
     fixture.reads.confirm(1, 7);
     fixture.reads.confirm(1, 9);
-    fixture.reads.leaderChanged();
+    fixture.reads.onLeaderChanged();
     fixture.reads.fail();
     await fixture.clock.advance(8_000);
     fixture.reads.expire();
-    fixture.applied = 6;
-    fixture.reads.applied();
-    expect([await fixture.told(), fixture.asked]).toEqual([[], [1]]);
+    fixture.appliedIndex = 6;
+    fixture.reads.onApplied();
+    expect([await fixture.takeOutcomes(), fixture.requestedRounds]).toEqual([[], [1]]);
 
-    fixture.applied = 7;
-    fixture.reads.applied();
+    fixture.appliedIndex = 7;
+    fixture.reads.onApplied();
 
-    expect(await fixture.told()).toEqual(['a ok']);
+    expect(await fixture.takeOutcomes()).toEqual(['a ok']);
   });
 
   it('retries every 500 ms until the request times out', async () => {
@@ -94,36 +94,45 @@ describe('EtcdReads', () => {
     for (const ms of [499, 1, 499, 1, 5_999]) {
       await fixture.clock.advance(ms);
       fixture.reads.expire();
-      requestCounts.push(fixture.asked.length);
+      requestCounts.push(fixture.requestedRounds.length);
     }
-    expect([await fixture.told(), requestCounts]).toEqual([[], [1, 2, 2, 3, 4]]);
+    expect([await fixture.takeOutcomes(), requestCounts]).toEqual([[], [1, 2, 2, 3, 4]]);
 
     await fixture.clock.advance(1);
     fixture.reads.expire();
 
-    expect([await fixture.told(), fixture.asked]).toEqual([['a E_RAFT_TIMEOUT'], [1, 1, 1, 1]]);
-    expect(fixture.counted).toEqual(['0', '1']);
+    expect([await fixture.takeOutcomes(), fixture.requestedRounds]).toEqual([
+      ['a E_RAFT_TIMEOUT'],
+      [1, 1, 1, 1],
+    ]);
+    expect(fixture.failedAndSlowCounts).toEqual(['0', '1']);
   });
 
   it('fails only the first read on a leader change, then all reads that shared the next request', async () => {
     const fixture = new Fixture();
-    fixture.reads.leaderChanged();
+    fixture.reads.onLeaderChanged();
     fixture.read('a', 'b');
     fixture.read('c');
 
-    fixture.reads.leaderChanged();
-    expect([await fixture.told(), fixture.asked]).toEqual([['a E_RAFT_LEADER_CHANGED'], [1, 2]]);
+    fixture.reads.onLeaderChanged();
+    expect([await fixture.takeOutcomes(), fixture.requestedRounds]).toEqual([
+      ['a E_RAFT_LEADER_CHANGED'],
+      [1, 2],
+    ]);
     fixture.read('d');
-    fixture.reads.leaderChanged();
-    expect(await fixture.told()).toEqual(['b E_RAFT_LEADER_CHANGED', 'c E_RAFT_LEADER_CHANGED']);
+    fixture.reads.onLeaderChanged();
+    expect(await fixture.takeOutcomes()).toEqual([
+      'b E_RAFT_LEADER_CHANGED',
+      'c E_RAFT_LEADER_CHANGED',
+    ]);
 
     fixture.reads.confirm(3, 1);
-    expect([await fixture.told(), fixture.asked]).toEqual([['d ok'], [1, 2, 3]]);
-    expect(fixture.counted).toEqual(['2', '0']);
+    expect([await fixture.takeOutcomes(), fixture.requestedRounds]).toEqual([['d ok'], [1, 2, 3]]);
+    expect(fixture.failedAndSlowCounts).toEqual(['2', '0']);
 
     // A duplicate response counts as a slow read.
     fixture.reads.confirm(3, 1);
-    expect(fixture.counted).toEqual(['2', '1']);
+    expect(fixture.failedAndSlowCounts).toEqual(['2', '1']);
   });
 
   it('fails all reads on shutdown and sends no further requests', async () => {
@@ -137,7 +146,7 @@ describe('EtcdReads', () => {
     fixture.reads.expire();
     fixture.reads.flush();
 
-    expect(await fixture.told()).toEqual(['a E_RAFT_STOPPED', 'b E_RAFT_STOPPED']);
-    expect(fixture.asked).toEqual([1]);
+    expect(await fixture.takeOutcomes()).toEqual(['a E_RAFT_STOPPED', 'b E_RAFT_STOPPED']);
+    expect(fixture.requestedRounds).toEqual([1]);
   });
 });

@@ -6,10 +6,16 @@ import { Applier } from '../../src/member/applier.js';
 import { NoSpaceError } from '../../src/disk/errors.js';
 import type { HostMessage } from '../../src/peer/transport.js';
 import { MemberMetrics } from '../../src/member/member-metrics.js';
-import { nobody, snapshotOf } from '../support/applying.js';
-import { hard, identity, setEntry } from '../support/entries.js';
+import { noopListener, takeSnapshot } from '../support/applying.js';
+import { makeHardState, identity, setEntry } from '../support/entries.js';
 import { MemoryStorage } from '../support/memory-storage.js';
-import { TestCluster, cluster, namesPublished, tickMs, turns } from '../support/test-cluster.js';
+import {
+  TestCluster,
+  startCluster,
+  waitForPublishedNames,
+  tickMs,
+  runEventLoop,
+} from '../support/test-cluster.js';
 import type { TestMember } from '../support/test-cluster.js';
 
 function leaderOf(member: TestMember): string | undefined {
@@ -20,25 +26,25 @@ function leaderOf(member: TestMember): string | undefined {
 async function isResolved(promise: Promise<unknown>): Promise<boolean> {
   let done = false;
   void promise.then(() => (done = true));
-  await turns();
+  await runEventLoop();
   return done;
 }
 
 describe('writes', () => {
   it('acknowledges a write only once a majority has it on disk', async () => {
-    const cluster = cluster();
+    const cluster = startCluster();
     const leader = await cluster.leader();
     const [first, second] = await cluster.followers();
-    await cluster.outcome(cluster.write(leader, 'warm-up'));
+    await cluster.waitFor(cluster.write(leader, 'warm-up'));
     for (const member of [leader, first, second]) member.storage.hold();
 
     const pendingWrite = cluster.write(leader, 'key');
-    await turns();
+    await runEventLoop();
     expect(await isResolved(pendingWrite), 'saved by no member').toBe(false);
     leader.storage.release();
     expect(await isResolved(pendingWrite), 'saved by the leader only').toBe(false);
     first.storage.release();
-    await turns();
+    await runEventLoop();
 
     expect(await isResolved(pendingWrite), 'saved by two of three members').toBe(true);
     expect(await pendingWrite).toMatchObject({ ok: true });
@@ -46,46 +52,46 @@ describe('writes', () => {
   });
 
   it('commits on the followers’ disks while the leader’s disk is blocked', async () => {
-    const cluster = cluster();
+    const cluster = startCluster();
     const leader = await cluster.leader();
-    await cluster.outcome(cluster.write(leader, 'warm-up'));
+    await cluster.waitFor(cluster.write(leader, 'warm-up'));
     leader.storage.hold();
 
     const pendingWrite = cluster.write(leader, 'key');
-    await turns();
+    await runEventLoop();
     const [follower] = await cluster.followers();
 
-    expect(cluster.value(follower, 'key'), 'two followers are a majority').toBe('x');
+    expect(cluster.localValue(follower, 'key'), 'two followers are a majority').toBe('x');
     expect(
       await isResolved(pendingWrite),
       'the leader responds only after applying the write locally',
     ).toBe(false);
     const followerWrite = cluster.write(follower, 'next');
-    expect(await cluster.outcome(followerWrite), 'through a follower').toMatchObject({ ok: true });
+    expect(await cluster.waitFor(followerWrite), 'through a follower').toMatchObject({ ok: true });
     leader.storage.release();
-    expect(await cluster.outcome(pendingWrite)).toMatchObject({ ok: true });
+    expect(await cluster.waitFor(pendingWrite)).toMatchObject({ ok: true });
   });
 
   it('keeps an acknowledged write when the leader dies right afterward', async () => {
-    const cluster = cluster();
+    const cluster = startCluster();
     const leader = await cluster.leader();
-    await cluster.outcome(cluster.write(leader, 'key', 'kept'));
+    await cluster.waitFor(cluster.write(leader, 'key', 'kept'));
 
     await cluster.kill(leader.id);
     const newLeader = await cluster.leader();
-    await cluster.outcome(newLeader.server.backend.readBarrier());
+    await cluster.waitFor(newLeader.server.backend.readBarrier());
 
-    expect(cluster.value(newLeader, 'key')).toBe('kept');
+    expect(cluster.localValue(newLeader, 'key')).toBe('kept');
   });
 
   it('saves all writes of one event-loop iteration in one batch', async () => {
-    const cluster = cluster(['a1']);
+    const cluster = startCluster(['a1']);
     const leader = await cluster.leader();
-    await cluster.outcome(cluster.write(leader, 'warm-up'));
+    await cluster.waitFor(cluster.write(leader, 'warm-up'));
     const savedBefore = leader.storage.saved.length;
 
     const writes = Array.from({ length: 50 }, (_, i) => cluster.write(leader, `key-${i}`));
-    await cluster.outcome(Promise.all(writes));
+    await cluster.waitFor(Promise.all(writes));
 
     const batches = leader.storage.saved.slice(savedBefore).filter(({ runs }) => runs.length > 0);
     expect(batches).toHaveLength(1);
@@ -93,20 +99,20 @@ describe('writes', () => {
   });
 
   it('accepts a write on a follower', async () => {
-    const cluster = cluster();
+    const cluster = startCluster();
     const [follower] = await cluster.followers();
 
-    const outcome = await cluster.outcome(cluster.write(follower, 'key', 'through a follower'));
+    const outcome = await cluster.waitFor(cluster.write(follower, 'key', 'through a follower'));
 
     expect(outcome).toMatchObject({ ok: true });
-    expect(cluster.value(follower, 'key')).toBe('through a follower');
+    expect(cluster.localValue(follower, 'key')).toBe('through a follower');
   });
 
   it('applies a write only once if it was forwarded twice', async () => {
-    const cluster = cluster();
+    const cluster = startCluster();
     const leader = await cluster.leader();
     const [follower] = await cluster.followers();
-    await cluster.outcome(cluster.write(leader, 'warm-up'));
+    await cluster.waitFor(cluster.write(leader, 'warm-up'));
     const command = {
       kind: 'create',
       path: '/1/queue',
@@ -117,15 +123,16 @@ describe('writes', () => {
       unique: true,
     } as const;
     // The leader appends the command, but the follower does not find out, and resends it.
-    cluster.network.drops = (message, _from, to) => message.kind === 'append' && to === follower.id;
+    cluster.network.shouldDrop = (message, _from, to) =>
+      message.kind === 'append' && to === follower.id;
     const pendingWrite = follower.server.backend.write(command);
-    await turns();
-    cluster.network.drops = () => false;
+    await runEventLoop();
+    cluster.network.shouldDrop = () => false;
     follower.server.onPeerDown(leader.id, 'lost');
     follower.server.onPeerUp(leader.id);
 
-    expect(await cluster.outcome(pendingWrite)).toMatchObject({ ok: true });
-    await cluster.outcome(cluster.write(leader, 'later'));
+    expect(await cluster.waitFor(pendingWrite)).toMatchObject({ ok: true });
+    await cluster.waitFor(cluster.write(leader, 'later'));
     const { raft, store } = leader.server.backend;
     const queue = store.get('/1/queue', { recursive: true, sorted: true });
     expect(queue.ok && queue.event.node.nodes).toHaveLength(1);
@@ -133,7 +140,7 @@ describe('writes', () => {
   });
 
   it('fails a write if no leader is elected before the timeout', async () => {
-    const cluster = cluster();
+    const cluster = startCluster();
     const leader = await cluster.leader();
     const followers = await cluster.followers();
     for (const { id } of followers) await cluster.kill(id);
@@ -142,7 +149,7 @@ describe('writes', () => {
     );
     const startTime = cluster.clock.now();
 
-    const outcome = await cluster.outcome(cluster.write(leader, 'key'));
+    const outcome = await cluster.waitFor(cluster.write(leader, 'key'));
 
     expect(outcome).toEqual({ ok: false, failure: 'E_RAFT_NO_LEADER' });
     expect(cluster.clock.now() - startTime).toBeGreaterThanOrEqual(6_900);
@@ -150,90 +157,90 @@ describe('writes', () => {
   });
 
   it('completes a waiting write once a leader is elected', async () => {
-    const cluster = cluster();
+    const cluster = startCluster();
     const leader = await cluster.leader();
     const [survivor] = await cluster.followers();
     await cluster.kill(leader.id);
 
-    const outcome = await cluster.outcome(cluster.write(survivor, 'key', 'held'));
+    const outcome = await cluster.waitFor(cluster.write(survivor, 'key', 'held'));
 
     expect(outcome).toMatchObject({ ok: true });
-    expect(cluster.value(survivor, 'key')).toBe('held');
+    expect(cluster.localValue(survivor, 'key')).toBe('held');
   });
 
   it('fails a write that no majority has saved', async () => {
-    const cluster = cluster();
+    const cluster = startCluster();
     const leader = await cluster.leader();
     for (const member of cluster.members.values()) {
       if (member !== leader) member.storage.hold();
     }
 
-    const outcome = await cluster.outcome(cluster.write(leader, 'key'));
+    const outcome = await cluster.waitFor(cluster.write(leader, 'key'));
 
     expect(outcome).toMatchObject({ ok: false });
-    expect(cluster.value(leader, 'key')).toBeUndefined();
+    expect(cluster.localValue(leader, 'key')).toBeUndefined();
   });
 
   it('rejects writes with E_DISK_FULL until there is free space again', async () => {
-    const cluster = cluster(['a1']);
+    const cluster = startCluster(['a1']);
     const leader = await cluster.leader();
-    await cluster.outcome(cluster.write(leader, 'before', 'kept'));
+    await cluster.waitFor(cluster.write(leader, 'before', 'kept'));
 
     leader.storage.reportSpace('full');
-    const whileFull = await cluster.outcome(cluster.write(leader, 'key'));
-    const read = await cluster.outcome(leader.server.backend.readBarrier());
+    const whileFull = await cluster.waitFor(cluster.write(leader, 'key'));
+    const read = await cluster.waitFor(leader.server.backend.readBarrier());
     leader.storage.reportSpace('ok');
-    const afterSpaceFreed = await cluster.outcome(cluster.write(leader, 'key'));
+    const afterSpaceFreed = await cluster.waitFor(cluster.write(leader, 'key'));
 
     expect(whileFull).toEqual({ ok: false, failure: 'E_DISK_FULL' });
     expect(read).toEqual({ ok: true });
-    expect(cluster.value(leader, 'before')).toBe('kept');
+    expect(cluster.localValue(leader, 'before')).toBe('kept');
     expect(afterSpaceFreed).toMatchObject({ ok: true });
   });
 });
 
 describe('a new cluster', () => {
   it('elects a leader within one tick of losing the member that would have campaigned first', async () => {
-    const cluster = cluster();
-    cluster.network.drops = (_message, from) => from === 'a1';
-    await turns();
+    const cluster = startCluster();
+    cluster.network.shouldDrop = (_message, from) => from === 'a1';
+    await runEventLoop();
     cluster.network.isolate('a1');
-    await turns();
+    await runEventLoop();
 
     await cluster.clock.advance(tickMs);
-    await turns();
+    await runEventLoop();
 
     expect(leaderOf(cluster.member('c3'))).toBe('b2');
   });
 
   it('with one member has a leader before the first tick, also after a restart', async () => {
-    const cluster = cluster(['a1']);
-    await turns();
+    const cluster = startCluster(['a1']);
+    await runEventLoop();
     expect(leaderOf(cluster.member('a1'))).toBe('a1');
 
     const restarted = cluster.start('a1', await cluster.kill('a1'));
-    await turns();
+    await runEventLoop();
 
     expect(leaderOf(restarted)).toBe('a1');
   });
 });
 
 it('replaces a leader whose process has exited before the next tick', async () => {
-  const cluster = cluster();
+  const cluster = startCluster();
   const leader = await cluster.leader();
   const [first, second] = await cluster.followers();
 
   cluster.network.isolate(leader.id, true, 'refused');
-  await turns();
+  await runEventLoop();
   await cluster.clock.advance(tickMs - 1);
-  await turns();
+  await runEventLoop();
 
   expect([first.id, second.id]).toContain(leaderOf(first));
 });
 
 it('reports the state of peer links, and counts no late heartbeats in a healthy cluster', async () => {
   const metrics = new MemberMetrics();
-  const cluster = cluster(undefined, { metrics });
+  const cluster = startCluster(undefined, { metrics });
   const leader = await cluster.leader();
   const [follower] = await cluster.followers();
   for (let i = 0; i < 5; i += 1) await cluster.clock.advance(tickMs);
@@ -250,7 +257,7 @@ it('reports the state of peer links, and counts no late heartbeats in a healthy 
 
 describe('a full disk', () => {
   it('triggers a leadership transfer even if the member was elected after it filled up', async () => {
-    const cluster = cluster();
+    const cluster = startCluster();
     const first = await cluster.leader();
     for (const { storage } of await cluster.followers()) storage.reportSpace('full');
     const storage = await cluster.kill(first.id);
@@ -259,7 +266,7 @@ describe('a full disk', () => {
     expect(await cluster.leader(), 'stays leader while its saves complete').toBe(fullLeader);
     fullLeader.storage.hold();
 
-    const outcome = await cluster.outcome(cluster.write(restarted, 'key'));
+    const outcome = await cluster.waitFor(cluster.write(restarted, 'key'));
 
     expect(outcome).toMatchObject({ ok: true });
     await cluster.until('another leader', () =>
@@ -269,18 +276,18 @@ describe('a full disk', () => {
   });
 
   it('transfers leadership to the most up-to-date peer, not the longest-connected one', async () => {
-    const cluster = cluster(undefined, { failover: 'etcd' });
+    const cluster = startCluster(undefined, { failover: 'etcd' });
     const leader = await cluster.leader();
     const [stalled, follower] = await cluster.followers();
     const storage = await cluster.kill(follower.id);
     await cluster.clock.advance(tickMs);
     const restarted = cluster.start(follower.id, storage);
-    await cluster.outcome(restarted.server.backend.readBarrier());
+    await cluster.waitFor(restarted.server.backend.readBarrier());
     cluster.network.stall([stalled.id]);
-    await cluster.outcome(cluster.write(leader, 'key'));
+    await cluster.waitFor(cluster.write(leader, 'key'));
 
     leader.storage.reportSpace('full');
-    await turns();
+    await runEventLoop();
 
     expect(leaderOf(restarted)).toBe(restarted.id);
     cluster.network.stall([]);
@@ -289,66 +296,67 @@ describe('a full disk', () => {
 
 describe('a disk failure', () => {
   it('stops the member and fails its requests, while the other members continue', async () => {
-    const cluster = cluster();
+    const cluster = startCluster();
     const leader = await cluster.leader();
-    await cluster.outcome(cluster.write(leader, 'before', 'kept'));
+    await cluster.waitFor(cluster.write(leader, 'before', 'kept'));
     leader.storage.hold();
     const pendingWrite = cluster.write(leader, 'open');
-    await turns();
+    await runEventLoop();
 
     leader.storage.fail();
-    await turns();
+    await runEventLoop();
 
-    expect(leader.fatal).toHaveLength(1);
-    expect(leader.fatal[0]).toMatchObject({ code: 'E_STORAGE_FAILED' });
+    expect(leader.fatalErrors).toHaveLength(1);
+    expect(leader.fatalErrors[0]).toMatchObject({ code: 'E_STORAGE_FAILED' });
     const stopped = { ok: false, failure: 'E_RAFT_STOPPED' };
-    expect(await cluster.outcome(pendingWrite)).toEqual(stopped);
-    expect(await cluster.outcome(cluster.write(leader, 'late'))).toEqual(stopped);
-    expect(await cluster.outcome(leader.server.backend.readBarrier())).toEqual(stopped);
+    expect(await cluster.waitFor(pendingWrite)).toEqual(stopped);
+    expect(await cluster.waitFor(cluster.write(leader, 'late'))).toEqual(stopped);
+    expect(await cluster.waitFor(leader.server.backend.readBarrier())).toEqual(stopped);
     await cluster.kill(leader.id);
     const newLeader = await cluster.leader();
-    expect(await cluster.outcome(cluster.write(newLeader, 'after'))).toMatchObject({ ok: true });
-    expect(cluster.value(newLeader, 'before')).toBe('kept');
+    expect(await cluster.waitFor(cluster.write(newLeader, 'after'))).toMatchObject({ ok: true });
+    expect(cluster.localValue(newLeader, 'before')).toBe('kept');
   });
 });
 
 describe('a linearizable read', () => {
   it('on a follower sees every write that was acknowledged before it started', async () => {
-    const cluster = cluster();
+    const cluster = startCluster();
     const leader = await cluster.leader();
     const [follower] = await cluster.followers();
-    await cluster.outcome(cluster.write(leader, 'key', 'first'));
-    cluster.network.drops = (message, _from, to) => message.kind === 'append' && to === follower.id;
-    await cluster.outcome(cluster.write(leader, 'key', 'second'));
-    expect(cluster.value(follower, 'key')).toBe('first');
+    await cluster.waitFor(cluster.write(leader, 'key', 'first'));
+    cluster.network.shouldDrop = (message, _from, to) =>
+      message.kind === 'append' && to === follower.id;
+    await cluster.waitFor(cluster.write(leader, 'key', 'second'));
+    expect(cluster.localValue(follower, 'key')).toBe('first');
 
     const read = follower.server.backend.readBarrier();
     expect(await isResolved(read), 'before it has caught up').toBe(false);
-    cluster.network.drops = () => false;
+    cluster.network.shouldDrop = () => false;
 
-    expect(await cluster.outcome(read)).toEqual({ ok: true });
-    expect(cluster.value(follower, 'key')).toBe('second');
+    expect(await cluster.waitFor(read)).toEqual({ ok: true });
+    expect(cluster.localValue(follower, 'key')).toBe('second');
   });
 
   it('fails on a partitioned leader', async () => {
-    const cluster = cluster();
+    const cluster = startCluster();
     const leader = await cluster.leader();
-    await cluster.outcome(cluster.write(leader, 'key', 'old'));
+    await cluster.waitFor(cluster.write(leader, 'key', 'old'));
     cluster.network.isolate(leader.id);
 
     const read = leader.server.backend.readBarrier();
     const newLeader = await cluster.leader([leader.id]);
-    await cluster.outcome(cluster.write(newLeader, 'key', 'new'));
+    await cluster.waitFor(cluster.write(newLeader, 'key', 'new'));
 
-    expect(await cluster.outcome(read)).toEqual({ ok: false, failure: 'E_RAFT_NO_LEADER' });
+    expect(await cluster.waitFor(read)).toEqual({ ok: false, failure: 'E_RAFT_NO_LEADER' });
   });
 
   it("ignores a ReadIndex response that was meant for the member's previous process", async () => {
-    const cluster = cluster();
+    const cluster = startCluster();
     const leader = await cluster.leader();
     const [follower] = await cluster.followers();
     let staleResponse: HostMessage | undefined;
-    cluster.network.drops = (message, _from, to) => {
+    cluster.network.shouldDrop = (message, _from, to) => {
       if (message.kind !== 'readIndexAnswer' || to !== follower.id) return false;
       staleResponse ??= message;
       return true;
@@ -356,40 +364,40 @@ describe('a linearizable read', () => {
     void follower.server.backend.readBarrier();
     const response = await cluster.until('a ReadIndex response', () => staleResponse);
     const storage = await cluster.kill(follower.id);
-    await cluster.outcome(cluster.write(leader, 'key', 'new'));
+    await cluster.waitFor(cluster.write(leader, 'key', 'new'));
 
-    cluster.network.drops = (message, _from, to) =>
+    cluster.network.shouldDrop = (message, _from, to) =>
       to === follower.id && (message.kind === 'append' || message.kind === 'readIndexAnswer');
     const restarted = cluster.start(follower.id, storage);
     await cluster.until('a leader', () => restarted.server.backend.raft.leaderId);
     const read = restarted.server.backend.readBarrier();
-    await turns();
+    await runEventLoop();
     restarted.server.onHostMessage(leader.id, response);
 
     expect(await isResolved(read)).toBe(false);
-    cluster.network.drops = () => false;
-    expect(await cluster.outcome(read)).toEqual({ ok: true });
-    expect(cluster.value(restarted, 'key')).toBe('new');
+    cluster.network.shouldDrop = () => false;
+    expect(await cluster.waitFor(read)).toEqual({ ok: true });
+    expect(cluster.localValue(restarted, 'key')).toBe('new');
   });
 
   it('does not append to the log', async () => {
-    const cluster = cluster(['a1']);
+    const cluster = startCluster(['a1']);
     const leader = await cluster.leader();
-    await cluster.outcome(cluster.write(leader, 'key'));
+    await cluster.waitFor(cluster.write(leader, 'key'));
     const commitBefore = leader.server.backend.raft.commitIndex;
 
-    await cluster.outcome(leader.server.backend.readBarrier());
+    await cluster.waitFor(leader.server.backend.readBarrier());
 
     expect(leader.server.backend.raft.commitIndex).toBe(commitBefore);
   });
 
   it('appends a log entry if quorumRead is "log"', async () => {
-    const cluster = cluster(['a1'], { quorumRead: 'log' });
+    const cluster = startCluster(['a1'], { quorumRead: 'log' });
     const leader = await cluster.leader();
-    await cluster.outcome(cluster.write(leader, 'key'));
+    await cluster.waitFor(cluster.write(leader, 'key'));
     const commitBefore = leader.server.backend.raft.commitIndex;
 
-    await cluster.outcome(leader.server.backend.readBarrier());
+    await cluster.waitFor(leader.server.backend.readBarrier());
 
     expect(leader.server.backend.raft.commitIndex).toBe(commitBefore + 1);
   });
@@ -397,10 +405,10 @@ describe('a linearizable read', () => {
 
 describe('snapshots', () => {
   it('are taken after snapshotCount entries, and used on restart', async () => {
-    const cluster = cluster(['a1'], { snapshotCount: 20 });
+    const cluster = startCluster(['a1'], { snapshotCount: 20 });
     const leader = await cluster.leader();
     for (let i = 0; i < 50; i += 1)
-      await cluster.outcome(cluster.write(leader, 'key', `value ${i}`));
+      await cluster.waitFor(cluster.write(leader, 'key', `value ${i}`));
     await cluster.until('two snapshots', () => leader.storage.committed[1]);
     const { index = 0 } = leader.storage.committed[0] ?? {};
     expect(index).toBeGreaterThan(20);
@@ -410,12 +418,12 @@ describe('snapshots', () => {
     const restarted = cluster.start('a1', storage);
 
     expect(storage.recover().snapshot?.meta.index).toBeGreaterThan(40);
-    await cluster.outcome(restarted.server.backend.readBarrier());
-    expect(cluster.value(restarted, 'key')).toBe('value 49');
+    await cluster.waitFor(restarted.server.backend.readBarrier());
+    expect(cluster.localValue(restarted, 'key')).toBe('value 49');
   });
 
   it('contain the state at their index, even if entries are applied while they start', async () => {
-    const cluster = cluster(['a1'], { snapshotCount: 20 });
+    const cluster = startCluster(['a1'], { snapshotCount: 20 });
     const { storage, server } = await cluster.leader();
     let resume: (() => void) | undefined;
     let stateHash = '';
@@ -424,22 +432,22 @@ describe('snapshots', () => {
       return new Promise((resolve) => (resume = resolve));
     };
     for (let i = 0; i < 30; i += 1) {
-      await cluster.outcome(cluster.write(cluster.member('a1'), 'key', `value ${i}`));
+      await cluster.waitFor(cluster.write(cluster.member('a1'), 'key', `value ${i}`));
     }
     resume?.();
     const meta = await cluster.until('a snapshot', () => storage.committed[0]);
 
-    const restored = new Applier(nobody);
+    const restored = new Applier(noopListener);
     restored.restore(meta, storage.recover().snapshot?.chunks ?? []);
 
     expect(restored.store.hash()).toBe(stateHash);
   });
 
   it('are also taken after enough bytes, and the log then retains only a few large entries', async () => {
-    const cluster = cluster(['a1']);
+    const cluster = startCluster(['a1']);
     const leader = await cluster.leader();
     const value = 'x'.repeat(1024 * 1024);
-    for (let i = 0; i < 70; i += 1) await cluster.outcome(cluster.write(leader, 'key', value));
+    for (let i = 0; i < 70; i += 1) await cluster.waitFor(cluster.write(leader, 'key', value));
 
     const meta = await cluster.until('a snapshot', () => leader.storage.committed[0]);
 
@@ -449,7 +457,7 @@ describe('snapshots', () => {
   });
 
   it('catch up a member whose missing entries have been compacted', async () => {
-    const cluster = cluster(['a1', 'b2', 'c3'], { snapshotCount: 5_100 });
+    const cluster = startCluster(['a1', 'b2', 'c3'], { snapshotCount: 5_100 });
     const leader = await cluster.leader();
     const [laggingMember] = await cluster.followers();
     const storage = await cluster.kill(laggingMember.id);
@@ -457,24 +465,24 @@ describe('snapshots', () => {
       const writes = Array.from({ length: 1_000 }, (_, i) =>
         cluster.write(leader, `key-${i}`, `value ${batch}`),
       );
-      await cluster.outcome(Promise.all(writes));
+      await cluster.waitFor(Promise.all(writes));
     }
     await cluster.until('a snapshot', () => leader.storage.committed[1]);
 
     const restarted = cluster.start(laggingMember.id, storage);
-    await cluster.outcome(restarted.server.backend.readBarrier());
+    await cluster.waitFor(restarted.server.backend.readBarrier());
 
     expect(storage.saved.filter(({ installed }) => installed !== undefined)).toHaveLength(1);
-    expect(cluster.value(restarted, 'key-999')).toBe('value 11');
-    expect(await cluster.outcome(cluster.write(restarted, 'after'))).toMatchObject({ ok: true });
+    expect(cluster.localValue(restarted, 'key-999')).toBe('value 11');
+    expect(await cluster.waitFor(cluster.write(restarted, 'after'))).toMatchObject({ ok: true });
   });
 
   it('neither skip nor repeat entries if a second one arrives during a restore', async () => {
     const cluster = new TestCluster([]);
-    const storage = new MemoryStorage(identity, [], hard(0));
+    const storage = new MemoryStorage(identity, [], makeHardState(0));
     const member = cluster.start('a1', storage);
     onTestFinished(() => cluster.close());
-    const source = new Applier(nobody);
+    const source = new Applier(noopListener);
     let index = 0;
     const createSnapshotMessage = async (
       lastIndex: number,
@@ -485,7 +493,7 @@ describe('snapshots', () => {
       }
       const meta = { index, term: 1, voters: ['a1', 'b2'] };
       const writer = await storage.createSnapshot(meta);
-      for (const chunk of snapshotOf(source)) await writer.write(chunk);
+      for (const chunk of takeSnapshot(source)) await writer.write(chunk);
       await writer.finish();
       return { kind: 'snapshot', from: 'b2', to: 'a1', term: 5, meta };
     };
@@ -501,23 +509,23 @@ describe('snapshots', () => {
     };
 
     member.server.onSnapshot('b2', await createSnapshotMessage(10));
-    await turns();
+    await runEventLoop();
     // This entry is committed, but waits for the first snapshot. The second snapshot then covers it.
     appendAfter(10);
-    await turns();
+    await runEventLoop();
     member.server.onSnapshot('b2', await createSnapshotMessage(20));
     appendAfter(20);
-    await turns();
+    await runEventLoop();
     resume();
-    await turns();
+    await runEventLoop();
 
-    expect(member.fatal).toEqual([]);
+    expect(member.fatalErrors).toEqual([]);
     expect(member.server.backend.raft.appliedIndex).toBe(21);
-    expect(cluster.value(member, 'key')).toBe('value 21');
+    expect(cluster.localValue(member, 'key')).toBe('value 21');
   });
 
   it('are skipped while the disk is full, without stopping the member', async () => {
-    const cluster = cluster(['a1'], { snapshotCount: 20 });
+    const cluster = startCluster(['a1'], { snapshotCount: 20 });
     const leader = await cluster.leader();
     let attempts = 0;
     leader.storage.beforeSnapshot = () => {
@@ -525,36 +533,36 @@ describe('snapshots', () => {
       throw new NoSpaceError('E_NO_SPACE', 'no space left for a snapshot');
     };
     for (let i = 0; i < 70; i += 1)
-      await cluster.outcome(cluster.write(leader, 'key', `value ${i}`));
+      await cluster.waitFor(cluster.write(leader, 'key', `value ${i}`));
 
-    expect(leader.fatal).toEqual([]);
+    expect(leader.fatalErrors).toEqual([]);
     expect(attempts).toBe(3);
     leader.storage.beforeSnapshot = () => undefined;
-    for (let i = 0; i < 25; i += 1) await cluster.outcome(cluster.write(leader, 'key'));
+    for (let i = 0; i < 25; i += 1) await cluster.waitFor(cluster.write(leader, 'key'));
     await cluster.until('a snapshot', () => leader.storage.committed[0]);
   });
 
   it('stop the member on any other disk error', async () => {
-    const cluster = cluster(['a1'], { snapshotCount: 20 });
+    const cluster = startCluster(['a1'], { snapshotCount: 20 });
     const leader = await cluster.leader();
     leader.storage.beforeSnapshot = () => {
       throw new Error('EIO: i/o error, open');
     };
 
     for (let i = 0; i < 25; i += 1) void cluster.write(leader, 'key');
-    await cluster.until('a fatal error', () => leader.fatal[0]);
+    await cluster.until('a fatal error', () => leader.fatalErrors[0]);
 
-    expect(leader.fatal.map(String)).toEqual(['Error: EIO: i/o error, open']);
+    expect(leader.fatalErrors.map(String)).toEqual(['Error: EIO: i/o error, open']);
   });
 });
 
 describe('shutdown', () => {
   it('transfers leadership first', async () => {
-    const cluster = cluster();
+    const cluster = startCluster();
     const leader = await cluster.leader();
-    await cluster.outcome(cluster.write(leader, 'key'));
+    await cluster.waitFor(cluster.write(leader, 'key'));
 
-    await cluster.outcome(leader.server.handOver(1_000));
+    await cluster.waitFor(leader.server.handOver(1_000));
 
     const newLeaderId = leader.server.backend.raft.leaderId;
     expect(newLeaderId).not.toBe(leader.id);
@@ -562,7 +570,7 @@ describe('shutdown', () => {
   });
 
   it('does not wait for a successor in a single-member cluster', async () => {
-    const cluster = cluster(['a1']);
+    const cluster = startCluster(['a1']);
     const leader = await cluster.leader();
     const startTime = cluster.clock.now();
 
@@ -572,7 +580,7 @@ describe('shutdown', () => {
   });
 
   it('fails pending requests and cancels all timers', async () => {
-    const cluster = cluster();
+    const cluster = startCluster();
     const leader = await cluster.leader();
     for (const { storage } of cluster.members.values()) storage.hold();
     const pendingWrite = cluster.write(leader, 'key');
@@ -588,30 +596,30 @@ describe('shutdown', () => {
 
 describe('a member that restarts after a crash', () => {
   it('is not caught up until a leader confirms its last entries', async () => {
-    const cluster = cluster();
+    const cluster = startCluster();
     const leader = await cluster.leader();
-    await namesPublished(cluster, leader);
-    await cluster.outcome(cluster.write(leader, 'acknowledged'));
+    await waitForPublishedNames(cluster, leader);
+    await cluster.waitFor(cluster.write(leader, 'acknowledged'));
     const storage = await cluster.kill(leader.id);
 
     const restarted = cluster.start(leader.id, storage);
     const rightAfterRestart = [
       restarted.server.backend.caughtUp,
-      cluster.value(restarted, 'acknowledged'),
+      cluster.localValue(restarted, 'acknowledged'),
     ];
     await cluster.until('the member to catch up', () =>
       restarted.server.backend.caughtUp ? true : undefined,
     );
 
     expect(rightAfterRestart).toEqual([false, undefined]);
-    expect(cluster.value(restarted, 'acknowledged')).toBe('x');
+    expect(cluster.localValue(restarted, 'acknowledged')).toBe('x');
   });
 
   it('waits at most one election timeout to catch up', async () => {
-    const cluster = cluster();
+    const cluster = startCluster();
     const leader = await cluster.leader();
-    await namesPublished(cluster, leader);
-    await cluster.outcome(cluster.write(leader, 'acknowledged'));
+    await waitForPublishedNames(cluster, leader);
+    await cluster.waitFor(cluster.write(leader, 'acknowledged'));
     for (const { id } of await cluster.followers()) await cluster.kill(id);
 
     const restarted = cluster.start(leader.id, await cluster.kill(leader.id));

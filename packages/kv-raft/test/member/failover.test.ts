@@ -5,27 +5,32 @@ import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import type { RequestFailure } from '../../src/member/backend.js';
 import type { EtcdReads } from '../../src/member/etcd-reads.js';
-import { EtcdFailover, QuickFailover, pacesOf, silenceMsOf } from '../../src/member/failover.js';
-import type { FailoverParts } from '../../src/member/failover.js';
+import {
+  EtcdFailover,
+  QuickFailover,
+  failoverTiming,
+  peerSilenceTimeoutMs,
+} from '../../src/member/failover.js';
+import type { FailoverDependencies } from '../../src/member/failover.js';
 import { encodeRequest } from '../../src/disk/request-codec.js';
-import { Counter, add } from '../support/counter.js';
-import { cluster, namesPublished, turns } from '../support/test-cluster.js';
+import { Counter, addCommand } from '../support/counter.js';
+import { startCluster, waitForPublishedNames, runEventLoop } from '../support/test-cluster.js';
 import type { TestCluster, TestMember } from '../support/test-cluster.js';
 
 const requestTimeoutMs = 7_000;
 const electionTimeoutMs = 1_000;
 
 type Fixture = {
-  readonly all: TestCluster;
+  readonly cluster: TestCluster;
   readonly leader: TestMember;
   readonly followers: readonly [TestMember, TestMember];
 };
 
 async function startFixture(): Promise<Fixture> {
-  const cluster = cluster(undefined, { failover: 'etcd', makeV3: () => new Counter() });
+  const cluster = startCluster(undefined, { failover: 'etcd', makeV3: () => new Counter() });
   const leader = await cluster.leader();
-  await namesPublished(cluster, leader);
-  return { all: cluster, leader, followers: await cluster.followers() };
+  await waitForPublishedNames(cluster, leader);
+  return { cluster, leader, followers: await cluster.followers() };
 }
 
 function failedOutcome(failure: RequestFailure): unknown {
@@ -35,17 +40,17 @@ function failedOutcome(failure: RequestFailure): unknown {
 /** Returns the result of `promise`, and the simulated milliseconds that it took. */
 async function timed<T>(cluster: TestCluster, promise: Promise<T>): Promise<readonly [T, number]> {
   const startTime = cluster.clock.now();
-  return [await cluster.outcome(promise), cluster.clock.now() - startTime];
+  return [await cluster.waitFor(promise), cluster.clock.now() - startTime];
 }
 
 describe('a write in etcd failover mode', () => {
   it('is lost with its leader, and only the new leader reports the leader failure', async () => {
-    const { all: cluster, leader, followers } = await startFixture();
+    const { cluster, leader, followers } = await startFixture();
     // The leader is still up, but receives no more proposals.
-    cluster.network.drops = (message) => message.kind === 'propose';
+    cluster.network.shouldDrop = (message) => message.kind === 'propose';
     const pending = followers.map((member) => cluster.write(member, `sent-${member.id}`));
-    await turns();
-    cluster.network.drops = () => false;
+    await runEventLoop();
+    cluster.network.shouldDrop = () => false;
     await cluster.kill(leader.id);
     pending.push(...followers.map((member) => cluster.write(member, `queued-${member.id}`)));
 
@@ -59,28 +64,28 @@ describe('a write in etcd failover mode', () => {
     expect(elapsedMs).toBeGreaterThan(requestTimeoutMs - 2 * electionTimeoutMs - 500);
     for (const { id } of followers) {
       expect([
-        cluster.value(newLeader, `sent-${id}`),
-        cluster.value(newLeader, `queued-${id}`),
+        cluster.localValue(newLeader, `sent-${id}`),
+        cluster.localValue(newLeader, `queued-${id}`),
       ]).toEqual([undefined, undefined]);
     }
   });
 
   it('succeeds if the lost leader had already replicated it', async () => {
-    const { all: cluster, leader, followers } = await startFixture();
+    const { cluster, leader, followers } = await startFixture();
     const [follower] = followers;
-    cluster.network.drops = (message, startTime) =>
+    cluster.network.shouldDrop = (message, startTime) =>
       message.kind === 'appendReply' && startTime !== leader.id;
     const pending = cluster.write(follower, 'key', 'kept');
-    await turns();
+    await runEventLoop();
     await cluster.kill(leader.id);
-    cluster.network.drops = () => false;
+    cluster.network.shouldDrop = () => false;
 
-    expect(await cluster.outcome(pending)).toMatchObject({ ok: true });
-    expect(cluster.value(follower, 'key')).toBe('kept');
+    expect(await cluster.waitFor(pending)).toMatchObject({ ok: true });
+    expect(cluster.localValue(follower, 'key')).toBe('kept');
   });
 
   it('succeeds under the next leader if it was in flight during a full partition', async () => {
-    const { all: cluster, leader, followers } = await startFixture();
+    const { cluster, leader, followers } = await startFixture();
     cluster.network.stall(cluster.members.keys());
     const pending = Promise.all(
       followers.map((member) => cluster.write(member, `sent-${member.id}`)),
@@ -91,29 +96,29 @@ describe('a write in etcd failover mode', () => {
     await cluster.clock.advance(2 * electionTimeoutMs);
     cluster.network.stall([]);
 
-    expect(await cluster.outcome(pending)).toMatchObject([{ ok: true }, { ok: true }]);
+    expect(await cluster.waitFor(pending)).toMatchObject([{ ok: true }, { ok: true }]);
   });
 
   it('is applied after its client timed out, if a partitioned leader receives it late', async () => {
-    const { all: cluster, leader, followers } = await startFixture();
+    const { cluster, leader, followers } = await startFixture();
     cluster.network.stall([leader.id]);
     const pending = Promise.all(
       followers.map((member) => cluster.write(member, `sent-${member.id}`)),
     );
-    await turns();
+    await runEventLoop();
     const newLeader = await cluster.leader([leader.id]);
     const laterWrite = cluster.write(newLeader, 'later');
-    const outcomes = await cluster.outcome(pending);
+    const outcomes = await cluster.waitFor(pending);
     // Later successful writes must not cause it to be discarded as a duplicate.
-    for (const member of followers) await cluster.outcome(cluster.write(member, 'behind'));
+    for (const member of followers) await cluster.waitFor(cluster.write(member, 'behind'));
     cluster.network.stall([]);
     await cluster.until('the writes', () =>
-      followers.every(({ id }) => cluster.value(newLeader, `sent-${id}`) === 'x')
+      followers.every(({ id }) => cluster.localValue(newLeader, `sent-${id}`) === 'x')
         ? true
         : undefined,
     );
 
-    expect([...cluster.members.values()].flatMap(({ fatal }) => fatal)).toEqual([]);
+    expect([...cluster.members.values()].flatMap(({ fatalErrors }) => fatalErrors)).toEqual([]);
     expect(await laterWrite).toMatchObject({ ok: true });
     expect(outcomes).toEqual(
       followers.map(({ id }) =>
@@ -123,14 +128,14 @@ describe('a write in etcd failover mode', () => {
   });
 
   it('waits for the next leader if it arrives while there is none', async () => {
-    const { all: cluster, leader, followers } = await startFixture();
+    const { cluster, leader, followers } = await startFixture();
     const [follower] = followers;
-    cluster.network.drops = (message) => message.kind === 'voteRequest';
+    cluster.network.shouldDrop = (message) => message.kind === 'voteRequest';
     await cluster.kill(leader.id);
     await cluster.until('no leader', () =>
       follower.server.backend.raft.leaderId === undefined ? true : undefined,
     );
-    cluster.network.drops = () => false;
+    cluster.network.shouldDrop = () => false;
 
     const [outcome, elapsedMs] = await timed(cluster, cluster.write(follower, 'key'));
 
@@ -139,14 +144,14 @@ describe('a write in etcd failover mode', () => {
   });
 
   it("fails with each API's own error if no leader is elected", async () => {
-    const { all: cluster, leader, followers } = await startFixture();
+    const { cluster, leader, followers } = await startFixture();
     for (const { id } of followers) await cluster.kill(id);
     await cluster.until('no leader', () =>
       leader.server.backend.raft.leaderId === undefined ? true : undefined,
     );
     const { backend } = leader.server;
 
-    const pending = Promise.all([backend.writeV3(add(1)), cluster.write(leader, 'key')]);
+    const pending = Promise.all([backend.writeV3(addCommand(1)), cluster.write(leader, 'key')]);
     const [outcomes, elapsedMs] = await timed(cluster, pending);
 
     expect(outcomes).toEqual([failedOutcome('E_RAFT_NEVER_SENT'), failedOutcome('E_RAFT_TIMEOUT')]);
@@ -154,15 +159,18 @@ describe('a write in etcd failover mode', () => {
   });
 
   it('is dropped during a leadership transfer', async () => {
-    const { all: cluster, leader, followers } = await startFixture();
+    const { cluster, leader, followers } = await startFixture();
     // Keep the transfer pending by hiding it from the target.
-    cluster.network.drops = (message) => message.kind === 'timeoutNow';
+    cluster.network.shouldDrop = (message) => message.kind === 'timeoutNow';
     void leader.server.handOver(500);
-    await turns();
+    await runEventLoop();
 
     const { backend } = leader.server;
-    const localV3Outcome = await cluster.outcome(backend.writeV3(add(1)));
-    const otherWrites = [cluster.write(leader, 'key'), followers[0].server.backend.writeV3(add(1))];
+    const localV3Outcome = await cluster.waitFor(backend.writeV3(addCommand(1)));
+    const otherWrites = [
+      cluster.write(leader, 'key'),
+      followers[0].server.backend.writeV3(addCommand(1)),
+    ];
     const [outcomes, elapsedMs] = await timed(cluster, Promise.all<unknown>(otherWrites));
 
     expect(localV3Outcome).toEqual(failedOutcome('E_RAFT_DROPPED'));
@@ -171,56 +179,56 @@ describe('a write in etcd failover mode', () => {
   });
 
   it('reports a connection loss that happened while it was pending', async () => {
-    const { all: cluster, leader, followers } = await startFixture();
+    const { cluster, leader, followers } = await startFixture();
     const [follower] = followers;
-    cluster.network.drops = (message) => message.kind === 'propose';
+    cluster.network.shouldDrop = (message) => message.kind === 'propose';
     const pending = cluster.write(follower, 'key');
-    await turns();
+    await runEventLoop();
     follower.server.onPeerDown(leader.id, 'lost');
     follower.server.onPeerUp(leader.id);
-    cluster.network.drops = () => false;
+    cluster.network.shouldDrop = () => false;
 
-    expect(await cluster.outcome(pending)).toEqual(failedOutcome('E_RAFT_TIMEOUT_CONNECTION_LOST'));
-    expect(cluster.value(follower, 'key')).toBeUndefined();
+    expect(await cluster.waitFor(pending)).toEqual(failedOutcome('E_RAFT_TIMEOUT_CONNECTION_LOST'));
+    expect(cluster.localValue(follower, 'key')).toBeUndefined();
   });
 });
 
 describe('a read in etcd failover mode', () => {
   it('fails on a leader change if it is the first v3 read, while those after it succeed', async () => {
-    const { all: cluster, leader, followers } = await startFixture();
+    const { cluster, leader, followers } = await startFixture();
     const [follower] = followers;
     await cluster.kill(leader.id);
     const pending = follower.server.backend.readBarrierV3();
     const concurrentRead = follower.server.backend.readBarrierV3();
-    await turns();
+    await runEventLoop();
     const queuedRead = follower.server.backend.readBarrierV3();
 
     const [outcome, elapsedMs] = await timed(cluster, pending);
 
     expect(outcome).toEqual(failedOutcome('E_RAFT_LEADER_CHANGED'));
     expect(elapsedMs).toBeGreaterThanOrEqual(electionTimeoutMs - 100);
-    expect(await cluster.outcome(Promise.all([concurrentRead, queuedRead]))).toEqual([
+    expect(await cluster.waitFor(Promise.all([concurrentRead, queuedRead]))).toEqual([
       { ok: true },
       { ok: true },
     ]);
   });
 
   it('waits for the first leader without failing, because etcd serves no clients before then', async () => {
-    const cluster = cluster(undefined, { failover: 'etcd' });
+    const cluster = startCluster(undefined, { failover: 'etcd' });
     const [member] = [...cluster.members.values()];
 
     const pending = member?.server.backend.readBarrierV3();
 
-    expect(await cluster.outcome(Promise.resolve(pending))).toEqual({ ok: true });
+    expect(await cluster.waitFor(Promise.resolve(pending))).toEqual({ ok: true });
   });
 
   it('is retried if its v3 ReadIndex request is lost', async () => {
-    const { all: cluster, followers } = await startFixture();
+    const { cluster, followers } = await startFixture();
     const [follower] = followers;
-    cluster.network.drops = (message) => message.kind === 'readIndex';
+    cluster.network.shouldDrop = (message) => message.kind === 'readIndex';
     const pending = follower.server.backend.readBarrierV3();
-    await turns();
-    cluster.network.drops = () => false;
+    await runEventLoop();
+    cluster.network.shouldDrop = () => false;
 
     const [outcome, elapsedMs] = await timed(cluster, pending);
 
@@ -230,11 +238,11 @@ describe('a read in etcd failover mode', () => {
   });
 
   it('times out with its v3 ReadIndex request, while a queued read gets a new timeout', async () => {
-    const { all: cluster, leader } = await startFixture();
+    const { cluster, leader } = await startFixture();
     const { backend } = leader.server;
     cluster.network.isolate(leader.id);
     const pending = backend.readBarrierV3();
-    await turns();
+    await runEventLoop();
     const queuedRead = backend.readBarrierV3();
 
     const [outcome, elapsedMs] = await timed(cluster, pending);
@@ -243,17 +251,17 @@ describe('a read in etcd failover mode', () => {
 
     expect(outcome).toEqual(failedOutcome('E_RAFT_TIMEOUT'));
     expect(elapsedMs).toBeGreaterThanOrEqual(requestTimeoutMs - 100);
-    expect(await cluster.outcome(queuedRead)).toEqual(failedOutcome('E_RAFT_LEADER_CHANGED'));
+    expect(await cluster.waitFor(queuedRead)).toEqual(failedOutcome('E_RAFT_LEADER_CHANGED'));
   });
 
   it('is lost like a write if it is a v2 quorum read', async () => {
-    const { all: cluster, leader, followers } = await startFixture();
+    const { cluster, leader, followers } = await startFixture();
     await cluster.kill(leader.id);
     const pending = followers.map((member) => member.server.backend.readBarrier());
 
     const newLeader = await cluster.leader();
-    const outcomes = await cluster.outcome(Promise.all(pending));
-    const laterRead = await cluster.outcome(newLeader.server.backend.readBarrier());
+    const outcomes = await cluster.waitFor(Promise.all(pending));
+    const laterRead = await cluster.waitFor(newLeader.server.backend.readBarrier());
 
     const expectedFailures = followers.map(({ id }) =>
       failedOutcome(id === newLeader.id ? 'E_RAFT_TIMEOUT_LEADER_FAILED' : 'E_RAFT_TIMEOUT'),
@@ -264,12 +272,14 @@ describe('a read in etcd failover mode', () => {
 });
 
 it('allows five minutes of peer silence in etcd mode, and one election timeout in quick mode', () => {
-  expect([silenceMsOf('etcd', 900), silenceMsOf('quick', 900)]).toEqual([300_000, 900]);
+  expect([peerSilenceTimeoutMs('etcd', 900), peerSilenceTimeoutMs('quick', 900)]).toEqual([
+    300_000, 900,
+  ]);
 });
 
 describe('an election in etcd failover mode', () => {
   it('waits for the election timeout even if the leader is known to have exited', async () => {
-    const { all: cluster, leader } = await startFixture();
+    const { cluster, leader } = await startFixture();
     await cluster.kill(leader.id);
     const startTime = cluster.clock.now();
 
@@ -281,17 +291,17 @@ describe('an election in etcd failover mode', () => {
 
 describe('a restarted member', () => {
   it('keeps following a known leader when a peer connects afterward', async () => {
-    const cluster = cluster(undefined, { failover: 'etcd' });
+    const cluster = startCluster(undefined, { failover: 'etcd' });
     await cluster.leader();
     const storage = await cluster.kill('a1');
     const { id: leader, server } = await cluster.leader();
     const { term } = server.backend.raft;
     cluster.network.isolate('a1');
     const { server: restarted } = cluster.start('a1', storage);
-    await turns();
+    await runEventLoop();
 
     // Without a known leader, a1 would campaign first. Drop all further heartbeats and appends.
-    cluster.network.drops = ({ kind }) => kind === 'heartbeat' || kind === 'append';
+    cluster.network.shouldDrop = ({ kind }) => kind === 'heartbeat' || kind === 'append';
     cluster.network.isolate('a1', false);
     restarted.onMessage({
       kind: 'heartbeat',
@@ -302,14 +312,14 @@ describe('a restarted member', () => {
       readRound: 0,
     });
     restarted.onPeerUp(leader);
-    await turns();
+    await runEventLoop();
 
     expect(restarted.backend.raft.leaderId).toBe(leader);
   });
 });
 
 /** Builds failover dependencies that record their method calls in order. */
-function recordingDependencies(overrides: Partial<FailoverParts> = {}) {
+function recordingDependencies(overrides: Partial<FailoverDependencies> = {}) {
   const calls: string[] = [];
   const record = (name: string, stubs: object = {}): never =>
     new Proxy(stubs, {
@@ -317,12 +327,15 @@ function recordingDependencies(overrides: Partial<FailoverParts> = {}) {
         (Reflect.get(target, method) as unknown) ??
         ((...args: unknown[]) => void calls.push([name, String(method), ...args].join(' '))),
     }) as never;
-  const command = encodeRequest({ session: 1, sequence: 1, low: 1 }, { kind: 'v3', ...add(1) });
-  const dependencies: FailoverParts = {
+  const command = encodeRequest(
+    { session: 1, sequence: 1, low: 1 },
+    { kind: 'v3', ...addCommand(1) },
+  );
+  const dependencies: FailoverDependencies = {
     clock: new ManualClock(),
     core: { role: 'follower', leader: undefined, voters: new Set(['a1', 'b2', 'c3']) },
     electionTimeoutMs,
-    leadership: { changes: 1, leaderSince: undefined, leaderlessSince: 0 },
+    leadership: { changeCount: 1, leaderSince: undefined, leaderlessSince: 0 },
     upSince: new Map(),
     proposals: record('proposals', {
       dataOf: (sequence: number) => [Buffer.of(), command][sequence],
@@ -331,32 +344,27 @@ function recordingDependencies(overrides: Partial<FailoverParts> = {}) {
     reads: record('reads'),
     ...overrides,
   };
-  return {
-    asked: calls,
-    parts: dependencies,
-    command,
-    etcdReads: record('etcdReads') as EtcdReads,
-  };
+  return { calls, dependencies, command, etcdReads: record('etcdReads') as EtcdReads };
 }
 
 describe('QuickFailover', () => {
   it('retries requests that a lost leader may have received, and rejected proposals', () => {
-    const { asked: calls, parts: dependencies } = recordingDependencies();
+    const { calls, dependencies } = recordingDependencies();
     const quick = new QuickFailover(dependencies);
     const retryCalls = ['proposals requeueAll', 'changes resend', 'reads failAllRounds'];
 
-    quick.leaderLost();
+    quick.onLeaderLost();
     expect(calls.splice(0)).toEqual(['reads failAllRounds']);
-    quick.leaderFound();
+    quick.onLeaderElected();
     expect(calls.splice(0)).toEqual(retryCalls);
-    quick.leaderUnreachable();
+    quick.onLeaderUnreachable();
     expect(calls.splice(0)).toEqual(retryCalls);
-    expect(quick.asksAgain(7)).toBe(true);
+    expect(quick.retryProposal(7)).toBe(true);
     expect(calls).toEqual(['proposals requeue 7']);
   });
 
   it('resends proposals after two election timeouts, and reads after one', () => {
-    expect(pacesOf('quick', electionTimeoutMs)).toEqual({
+    expect(failoverTiming('quick', electionTimeoutMs)).toEqual({
       elections: {},
       resendMs: 2 * electionTimeoutMs,
       readRetryMs: electionTimeoutMs,
@@ -367,11 +375,11 @@ describe('QuickFailover', () => {
     ['E_RAFT_TIMEOUT', undefined],
     ['E_RAFT_NO_LEADER', 5],
   ])('fails a read with %s if leaderlessSince is %s', (failure, leaderlessSince) => {
-    const leadership = { changes: 1, leaderSince: 0, leaderlessSince };
+    const leadership = { changeCount: 1, leaderSince: 0, leaderlessSince };
 
-    expect(new QuickFailover(recordingDependencies({ leadership }).parts).causeOfRead()).toBe(
-      failure,
-    );
+    expect(
+      new QuickFailover(recordingDependencies({ leadership }).dependencies).classifyReadTimeout(),
+    ).toBe(failure);
   });
 });
 
@@ -416,9 +424,9 @@ describe('a write that times out in quick failover mode', () => {
       undefined,
     ],
   ])('fails with %s given %s', (failure, _label, leadership, sentAt) => {
-    const dependencies = { leadership, electionTimeoutMs } as unknown as FailoverParts;
+    const dependencies = { leadership, electionTimeoutMs } as unknown as FailoverDependencies;
 
-    const actual = new QuickFailover(dependencies).causeOf({
+    const actual = new QuickFailover(dependencies).classifyProposalTimeout({
       data: Buffer.of(),
       startedAt: 0,
       sentAt,
@@ -464,13 +472,17 @@ describe('EtcdFailover', () => {
     ],
   ])('reports %s on a timeout if the member %s', (failure, _label, core, connectTimes) => {
     const upSince = new Map(Object.entries(connectTimes));
-    const { parts: dependencies, etcdReads } = recordingDependencies({ core, upSince });
+    const { dependencies, etcdReads } = recordingDependencies({ core, upSince });
     const failover = new EtcdFailover(dependencies, etcdReads);
 
     const data = Buffer.of();
     const failures = [
-      failover.causeOfRead(connectedAt + 1),
-      failover.causeOf({ data, startedAt: connectedAt + 1, sentAt: connectedAt + 1 }),
+      failover.classifyReadTimeout(connectedAt + 1),
+      failover.classifyProposalTimeout({
+        data,
+        startedAt: connectedAt + 1,
+        sentAt: connectedAt + 1,
+      }),
     ];
 
     expect(failures).toEqual([failure, failure]);
@@ -479,18 +491,14 @@ describe('EtcdFailover', () => {
   it('reports a leader failure for requests that started up to two election timeouts before its election', async () => {
     const clock = new ManualClock();
     const upSince = new Map([...voters].map((id) => [id, -1]));
-    const { parts: dependencies, etcdReads } = recordingDependencies({
-      clock,
-      core: leader,
-      upSince,
-    });
+    const { dependencies, etcdReads } = recordingDependencies({ clock, core: leader, upSince });
     const failover = new EtcdFailover(dependencies, etcdReads);
     await clock.advance(5_000);
-    const beforeElection = failover.causeOfRead(4_000);
-    failover.leaderFound();
+    const beforeElection = failover.classifyReadTimeout(4_000);
+    failover.onLeaderElected();
 
     const failures = [3_000, 3_001, 4_999, 5_000].map((startedAt) =>
-      failover.causeOfRead(startedAt),
+      failover.classifyReadTimeout(startedAt),
     );
 
     const leaderFailed = 'E_RAFT_TIMEOUT_LEADER_FAILED';
@@ -499,11 +507,11 @@ describe('EtcdFailover', () => {
   });
 
   it('rejects only local v3 proposals that it drops, and never retries', () => {
-    const { asked: calls, parts: dependencies, etcdReads } = recordingDependencies();
+    const { calls, dependencies, etcdReads } = recordingDependencies();
     const failover = new EtcdFailover(dependencies, etcdReads);
 
-    const retried = [0, 1, 2].map((sequence) => failover.asksAgain(sequence, true));
-    retried.push(failover.asksAgain(1, false));
+    const retried = [0, 1, 2].map((sequence) => failover.retryProposal(sequence, true));
+    retried.push(failover.retryProposal(1, false));
 
     expect(retried).toEqual([false, false, false, false]);
     expect(calls).toEqual(['proposals reject 1 E_RAFT_DROPPED']);

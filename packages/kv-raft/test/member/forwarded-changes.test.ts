@@ -1,6 +1,6 @@
 // Tests forwarding a membership change to the leader, and the leader's response.
 import { describe, expect, it } from 'vitest';
-import type { MemberRefusal } from '../../src/member/backend.js';
+import type { MemberRejection } from '../../src/member/backend.js';
 import { ForwardedChanges } from '../../src/member/forwarded-changes.js';
 import type { ChangeRequest } from '../../src/member/member-changes.js';
 import type { HostMessage } from '../../src/peer/transport.js';
@@ -18,23 +18,27 @@ class Fixture {
   readonly lines: string[] = [];
   readonly sent: HostMessage[] = [];
   connected = true;
-  refuse: (rejection: MemberRefusal) => void = () => undefined;
+  reject: (rejection: MemberRejection) => void = () => undefined;
   readonly forwarded = new ForwardedChanges({
     transport: {
       connected: () => this.connected,
       sendHost: (_to, message) => this.sent.push(message),
     },
     changes: {
-      take: (request, reject) => {
+      enqueue: (request, reject) => {
         this.lines.push(JSON.stringify(request));
-        this.refuse = reject;
+        this.reject = reject;
       },
-      refused: (id, rejection) => this.lines.push(`rejected ${id}: ${rejection.kind}`),
+      onRejected: (id, rejection) => this.lines.push(`rejected ${id}: ${rejection.kind}`),
     },
   });
 
-  take(value: unknown): void {
-    this.forwarded.take('b2', { kind: 'proposeChange', requestId: 3, change: encodeJson(value) });
+  receive(value: unknown): void {
+    this.forwarded.onRequest('b2', {
+      kind: 'proposeChange',
+      requestId: 3,
+      change: encodeJson(value),
+    });
   }
 }
 
@@ -54,8 +58,8 @@ describe('ForwardedChanges on a follower', () => {
   it('reports a rejection only for a response with an error', () => {
     const { forwarded, lines } = new Fixture();
     const error = { code: 'x', message: '{"kind":"not-found"}' };
-    forwarded.answered({ kind: 'changeAnswer', requestId: 2, error: undefined });
-    forwarded.answered({ kind: 'changeAnswer', requestId: 3, error });
+    forwarded.onResponse({ kind: 'changeAnswer', requestId: 2, error: undefined });
+    forwarded.onResponse({ kind: 'changeAnswer', requestId: 3, error });
 
     expect(lines).toEqual(['rejected 3: not-found']);
   });
@@ -64,15 +68,15 @@ describe('ForwardedChanges on a follower', () => {
 describe('ForwardedChanges on the leader', () => {
   it('drops unknown fields from a change', () => {
     const fixture = new Fixture();
-    fixture.take({ ...change, more: 1 });
+    fixture.receive({ ...change, more: 1 });
 
     expect(fixture.lines).toEqual([JSON.stringify(change)]);
   });
 
   it('responds when a change is rejected', () => {
     const fixture = new Fixture();
-    fixture.take(change);
-    fixture.refuse({ kind: 'id-exists' });
+    fixture.receive(change);
+    fixture.reject({ kind: 'id-exists' });
 
     const error = { code: 'id-exists', message: '{"kind":"id-exists"}' };
     expect(fixture.sent).toEqual([{ kind: 'changeAnswer', requestId: 3, error }]);
@@ -93,7 +97,7 @@ describe('ForwardedChanges on the leader', () => {
   ])('throws on a malformed change: %o', (value) => {
     const fixture = new Fixture();
 
-    expect(() => fixture.take(value)).toThrow('not a change of membership');
+    expect(() => fixture.receive(value)).toThrow('not a change of membership');
     expect(fixture.lines).toEqual([]);
   });
 });

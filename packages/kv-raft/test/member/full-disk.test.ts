@@ -12,7 +12,7 @@ it('transfers leadership when the disk fills up, and retries only while a save i
     storage: { onSpace: (listener) => void (reportSpace = listener) },
     logger: log,
     host,
-    leadElsewhere: () => new Promise((resolve) => void transferResolvers.push(resolve)),
+    transferLeadership: () => new Promise((resolve) => void transferResolvers.push(resolve)),
   });
   const transferCounts: number[] = [];
   const tick = (isSaving: boolean): void => {

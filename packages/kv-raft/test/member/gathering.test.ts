@@ -2,18 +2,18 @@
 import { describe, expect, it } from 'vitest';
 import { seededPrng } from '@corral/kit';
 import { defaultConfig } from '@corral/raft';
-import { cluster, turns } from '../support/test-cluster.js';
+import { startCluster, runEventLoop } from '../support/test-cluster.js';
 
 const mebibyte = 1024 * 1024;
 
 describe('proposal batching', () => {
   it('sends all writes that arrive during a log write in one append', async () => {
-    const cluster = cluster();
+    const cluster = startCluster();
     const leader = await cluster.leader();
     const [follower] = await cluster.followers();
-    await cluster.outcome(cluster.write(leader, 'warm-up'));
+    await cluster.waitFor(cluster.write(leader, 'warm-up'));
     const appendSizes: number[] = [];
-    cluster.network.drops = (message, _from, to) => {
+    cluster.network.shouldDrop = (message, _from, to) => {
       const entryCount =
         message.kind === 'append' && to === follower.id ? message.entries.length : 0;
       if (entryCount > 0) appendSizes.push(entryCount);
@@ -23,45 +23,45 @@ describe('proposal batching', () => {
 
     const writes = [cluster.write(leader, 'first')];
     for (const member of [leader, follower, leader]) {
-      await turns();
+      await runEventLoop();
       writes.push(cluster.write(member, `key-${writes.length}`));
     }
-    await turns();
+    await runEventLoop();
     expect(appendSizes, 'while the first write is being saved').toEqual([1]);
     for (const { storage } of cluster.members.values()) storage.release();
 
-    expect(await cluster.outcome(Promise.all(writes))).toHaveLength(4);
+    expect(await cluster.waitFor(Promise.all(writes))).toHaveLength(4);
     expect(appendSizes).toEqual([1, 3]);
   });
 
   it('rejects writes once too much is uncommitted, even while the disks hang', async () => {
     const raft = { ...defaultConfig, random: seededPrng(1), maxUncommittedBytes: 4 * mebibyte };
-    const cluster = cluster(undefined, { raft });
+    const cluster = startCluster(undefined, { raft });
     const leader = await cluster.leader();
     const [healthy, blocked] = await cluster.followers();
-    await cluster.outcome(cluster.write(leader, 'warm-up'));
+    await cluster.waitFor(cluster.write(leader, 'warm-up'));
     for (const { storage } of [leader, blocked]) storage.hold();
 
     const writes = Array.from({ length: 8 }, async (_, i) => {
-      await turns(i);
+      await runEventLoop(i);
       return cluster.write(healthy, `key-${i}`, 'x'.repeat(mebibyte));
     });
-    const firstOutcome = await cluster.outcome(Promise.race(writes));
+    const firstOutcome = await cluster.waitFor(Promise.race(writes));
 
     expect(firstOutcome).toEqual({ ok: false, failure: 'E_RAFT_TOO_MANY_REQUESTS' });
   });
 
   it('does not wait for the hung disk of a reelected leader whose earlier proposals were lost', async () => {
-    const cluster = cluster();
+    const cluster = startCluster();
     const oldLeader = await cluster.leader();
-    await cluster.outcome(cluster.write(oldLeader, 'warm-up'));
+    await cluster.waitFor(cluster.write(oldLeader, 'warm-up'));
     cluster.network.isolate(oldLeader.id);
     const lostWrites = Array.from({ length: 10 }, async (_, i) => {
-      await turns(i);
+      await runEventLoop(i);
       return cluster.write(oldLeader, `lost-${i}`);
     });
     const newLeader = await cluster.leader([oldLeader.id]);
-    await cluster.outcome(Promise.all(lostWrites));
+    await cluster.waitFor(Promise.all(lostWrites));
     cluster.network.isolate(oldLeader.id, false);
     await cluster.leader();
     const [thirdMember] = [...cluster.members.values()].filter(
@@ -70,7 +70,7 @@ describe('proposal batching', () => {
     if (thirdMember === undefined) throw new Error('no third member');
 
     // Hang the old leader's disk as soon as it sends the first entry of its new term.
-    cluster.network.drops = (message, from) => {
+    cluster.network.shouldDrop = (message, from) => {
       if (from === oldLeader.id && message.kind === 'append') oldLeader.storage.hold();
       return false;
     };
@@ -81,6 +81,6 @@ describe('proposal batching', () => {
       return undefined;
     });
 
-    expect(await cluster.outcome(cluster.write(thirdMember, 'key'))).toMatchObject({ ok: true });
+    expect(await cluster.waitFor(cluster.write(thirdMember, 'key'))).toMatchObject({ ok: true });
   });
 });

@@ -2,12 +2,12 @@
 import { ManualClock } from '@corral/kit/testing';
 import type { NodeId, RaftNode } from '@corral/raft';
 import { describe, expect, it } from 'vitest';
-import { handOver, handOverTo } from '../../src/member/hand-over.js';
+import { transferLeadership, transferLeadershipTo } from '../../src/member/hand-over.js';
 
 /** A fake Raft core of a leader, with a fixed match index for each peer. d4 is not a voter. */
 class FakeLeader {
   readonly clock = new ManualClock();
-  readonly asked: NodeId[] = [];
+  readonly transferTargets: NodeId[] = [];
   role = 'leader';
   leader: NodeId | undefined = 'a1';
   scheduled = 0;
@@ -19,20 +19,20 @@ class FakeLeader {
   }
 
   transferLeadership(id: NodeId): { readonly ok: boolean } {
-    this.asked.push(id);
+    this.transferTargets.push(id);
     return { ok: this.role === 'leader' };
   }
 
-  handOver(
+  transfer(
     connected: readonly NodeId[],
-    overrides: Partial<Parameters<typeof handOver>[0]> = {},
+    overrides: Partial<Parameters<typeof transferLeadership>[0]> = {},
   ): Promise<void> {
-    return handOver({
+    return transferLeadership({
       core: this as unknown as RaftNode,
       transport: { connected: (id) => connected.includes(id) },
       clock: this.clock,
       schedule: () => void (this.scheduled += 1),
-      withinMs: 100,
+      timeoutMs: 100,
       ...overrides,
     });
   }
@@ -54,34 +54,34 @@ describe('leadership transfer', () => {
     const leader = new FakeLeader();
     const options = upSince && { upSince: new Map(Object.entries(upSince)) };
 
-    const done = leader.handOver(connected, options);
+    const done = leader.transfer(connected, options);
     await leader.clock.advance(100);
     await done;
 
-    expect([leader.asked, leader.scheduled]).toEqual([targets, targets.length]);
+    expect([leader.transferTargets, leader.scheduled]).toEqual([targets, targets.length]);
   });
 
   it('does nothing on a follower', async () => {
     const leader = new FakeLeader();
     leader.role = 'follower';
 
-    await leader.handOver(['b2']);
+    await leader.transfer(['b2']);
 
-    expect(leader.asked).toEqual([]);
+    expect(leader.transferTargets).toEqual([]);
   });
 
   it.each([
-    ['another member is the leader', 5, undefined, { leads: true, at: 50 }],
-    ['the timeout', Infinity, undefined, { leads: false, at: 100 }],
-    ['the first poll that sees another leader', 5, 40, { leads: true, at: 80 }],
+    ['another member is the leader', 5, undefined, { transferred: true, time: 50 }],
+    ['the timeout', Infinity, undefined, { transferred: false, time: 100 }],
+    ['the first poll that sees another leader', 5, 40, { transferred: true, time: 80 }],
   ])('waits until %s', async (_label, stepDownAt, pollIntervalMs, expected) => {
     const leader = new FakeLeader();
     const { clock } = leader;
     const options = { core: leader as unknown as RaftNode, clock, schedule: () => undefined };
     const results: unknown[] = [];
-    const pollOptions = pollIntervalMs === undefined ? {} : { lookMs: pollIntervalMs };
-    void handOverTo('c3', { ...options, withinMs: 100, ...pollOptions }).then((transferred) =>
-      results.push({ leads: transferred, at: clock.now() }),
+    const pollOptions = pollIntervalMs === undefined ? {} : { pollIntervalMs };
+    void transferLeadershipTo('c3', { ...options, timeoutMs: 100, ...pollOptions }).then(
+      (transferred) => results.push({ transferred, time: clock.now() }),
     );
     for (let step = 1; step <= 30; step += 1) {
       await clock.advance(5);

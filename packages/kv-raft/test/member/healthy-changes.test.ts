@@ -2,7 +2,12 @@
 // a manual clock.
 import { expect, it } from 'vitest';
 import type { MemberOutcome } from '../../src/member/backend.js';
-import { cluster, namesPublished, takesChanges, turns } from '../support/test-cluster.js';
+import {
+  startCluster,
+  waitForPublishedNames,
+  waitUntilHealthy,
+  runEventLoop,
+} from '../support/test-cluster.js';
 import type { TestCluster, TestMember } from '../support/test-cluster.js';
 
 /** Slightly more than etcd's health interval. */
@@ -20,8 +25,8 @@ const remove =
 const unhealthy = { ok: false, refusal: { kind: 'unhealthy' } };
 
 async function startHealthyCluster(ids: readonly string[], strict = true): Promise<TestCluster> {
-  const cluster = cluster([...ids], { strictReconfigCheck: strict });
-  await takesChanges(cluster, await cluster.leader());
+  const cluster = startCluster([...ids], { strictReconfigCheck: strict });
+  await waitUntilHealthy(cluster, await cluster.leader());
   return cluster;
 }
 
@@ -32,33 +37,33 @@ async function killOneOfThree(strict = true) {
   const leader = await cluster.leader();
   await cluster.kill(dead.id);
   await cluster.clock.advance(healthIntervalMs);
-  return { three: cluster, leader, other, dead: dead.id };
+  return { cluster, leader, other, deadId: dead.id };
 }
 
 it('rejects changes that would lose quorum, and keeps accepting writes', async () => {
-  const { three: cluster, leader, other } = await killOneOfThree();
+  const { cluster, leader, other } = await killOneOfThree();
 
   for (const change of [remove(other.id), remove(leader.id), add, addLearner]) {
-    expect(await cluster.outcome(change(leader))).toMatchObject(unhealthy);
-    expect(await cluster.outcome(change(other))).toMatchObject(unhealthy);
+    expect(await cluster.waitFor(change(leader))).toMatchObject(unhealthy);
+    expect(await cluster.waitFor(change(other))).toMatchObject(unhealthy);
   }
 
   expect(leader.server.backend.members()).toHaveLength(3);
-  expect((await cluster.outcome(cluster.write(leader, 'k'))).ok).toBe(true);
+  expect((await cluster.waitFor(cluster.write(leader, 'k'))).ok).toBe(true);
 });
 
 it('allows removing the dead member, and then adding a new one', async () => {
-  const { three: cluster, leader, dead: deadId } = await killOneOfThree();
+  const { cluster, leader, deadId } = await killOneOfThree();
 
-  expect(await cluster.outcome(remove(deadId)(leader))).toMatchObject({ ok: true });
-  expect(await cluster.outcome(add(leader))).toMatchObject({ ok: true });
+  expect(await cluster.waitFor(remove(deadId)(leader))).toMatchObject({ ok: true });
+  expect(await cluster.waitFor(add(leader))).toMatchObject({ ok: true });
 });
 
 it('allows any change without the strict reconfig check', async () => {
-  const { three: cluster, leader, other } = await killOneOfThree(false);
+  const { cluster, leader, other } = await killOneOfThree(false);
 
-  expect(await cluster.outcome(add(leader))).toMatchObject({ ok: true });
-  expect(await cluster.outcome(remove(other.id)(leader))).toMatchObject({ ok: true });
+  expect(await cluster.waitFor(add(leader))).toMatchObject({ ok: true });
+  expect(await cluster.waitFor(remove(other.id)(leader))).toMatchObject({ ok: true });
 });
 
 it('requires five seconds of connection time, as seen by the member that gets the request', async () => {
@@ -68,10 +73,10 @@ it('requires five seconds of connection time, as seen by the member that gets th
   const restarted = cluster.start(id!, await cluster.kill(id!));
   await cluster.leader();
 
-  expect(await cluster.outcome(add(restarted))).toMatchObject(unhealthy);
-  expect(await cluster.outcome(add(leader))).toMatchObject({ ok: true });
+  expect(await cluster.waitFor(add(restarted))).toMatchObject(unhealthy);
+  expect(await cluster.waitFor(add(leader))).toMatchObject({ ok: true });
   await cluster.clock.advance(healthIntervalMs);
-  expect(await cluster.outcome(remove(leader.id)(restarted))).toMatchObject({ ok: true });
+  expect(await cluster.waitFor(remove(leader.id)(restarted))).toMatchObject({ ok: true });
 });
 
 it("counts a silent member as connected, because etcd's connections stay open", async () => {
@@ -82,8 +87,8 @@ it("counts a silent member as connected, because etcd's connections stay open", 
   cluster.network.isolate(silent.id, true, 'silent');
   await cluster.clock.advance(healthIntervalMs);
 
-  expect(await cluster.outcome(add(leader))).toMatchObject({ ok: true });
-  expect(await cluster.outcome(remove(other.id)(leader))).toMatchObject({ ok: true });
+  expect(await cluster.waitFor(add(leader))).toMatchObject({ ok: true });
+  expect(await cluster.waitFor(remove(other.id)(leader))).toMatchObject({ ok: true });
 });
 
 it('stops counting a member after five minutes of silence', async () => {
@@ -94,14 +99,14 @@ it('stops counting a member after five minutes of silence', async () => {
   cluster.network.isolate(silent.id, true, 'silent');
   await cluster.clock.advance(300_000);
 
-  expect(await cluster.outcome(remove(other.id)(leader))).toMatchObject(unhealthy);
-  expect((await cluster.outcome(cluster.write(leader, 'k'))).ok).toBe(true);
+  expect(await cluster.waitFor(remove(other.id)(leader))).toMatchObject(unhealthy);
+  expect((await cluster.waitFor(cluster.write(leader, 'k'))).ok).toBe(true);
 });
 
 it('adds a second member immediately, but no third while one of two is down', async () => {
-  const singleMemberCluster = cluster(['a1']);
-  await namesPublished(singleMemberCluster, await singleMemberCluster.leader());
-  expect(await singleMemberCluster.outcome(add(singleMemberCluster.member('a1')))).toMatchObject({
+  const singleMemberCluster = startCluster(['a1']);
+  await waitForPublishedNames(singleMemberCluster, await singleMemberCluster.leader());
+  expect(await singleMemberCluster.waitFor(add(singleMemberCluster.member('a1')))).toMatchObject({
     ok: true,
   });
 
@@ -109,6 +114,6 @@ it('adds a second member immediately, but no third while one of two is down', as
   const leader = await twoMemberCluster.leader();
   const [id] = [...twoMemberCluster.members.keys()].filter((name) => name !== leader.id);
   await twoMemberCluster.kill(id!);
-  await turns();
-  expect(await twoMemberCluster.outcome(addLearner(leader))).toMatchObject(unhealthy);
+  await runEventLoop();
+  expect(await twoMemberCluster.waitFor(addLearner(leader))).toMatchObject(unhealthy);
 });

@@ -1,7 +1,7 @@
 // Tests how long peers count as connected by etcd's rules.
 import { ManualClock } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
-import { HeldConnections } from '../../src/member/held-connections.js';
+import { ConnectionUptime } from '../../src/member/held-connections.js';
 
 const silenceMs = 1_000;
 /** The rest of the five minutes for which etcd's connections survive, after `silenceMs`. */
@@ -38,14 +38,14 @@ it.each<readonly [string, readonly Step[], number | undefined]>([
   ['is undefined for a silent peer that never connected', ['silent', 5], undefined],
 ])('connection uptime %s', async (_label, steps, expected) => {
   const clock = new ManualClock();
-  const uptime = new HeldConnections(clock, silenceMs);
-  uptime.up('other');
+  const uptime = new ConnectionUptime(clock, silenceMs);
+  uptime.onPeerUp('other');
 
   for (const step of steps) {
     if (typeof step === 'number') await clock.advance(step);
-    else if (step === 'up') uptime.up('b2');
-    else uptime.down('b2', step);
+    else if (step === 'up') uptime.onPeerUp('b2');
+    else uptime.onPeerDown('b2', step);
   }
 
-  expect(uptime.heldMs('b2')).toBe(expected);
+  expect(uptime.uptimeMs('b2')).toBe(expected);
 });

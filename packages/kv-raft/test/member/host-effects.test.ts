@@ -2,11 +2,11 @@
 // next pass of the event loop.
 import type { Message } from '@corral/raft';
 import { describe, expect, it } from 'vitest';
-import { entryBytes } from '../../src/member/limits.js';
-import { entries, hard, memberEntry } from '../support/entries.js';
+import { entryOverheadBytes } from '../../src/member/limits.js';
+import { entries, makeHardState, memberEntry } from '../support/entries.js';
 import { ScriptedHost, textEntries } from '../support/scripted-host.js';
 
-const startHost = (): Promise<ScriptedHost> => new ScriptedHost().started();
+const startHost = (): Promise<ScriptedHost> => new ScriptedHost().start();
 
 const heartbeat: Message = {
   kind: 'heartbeat',
@@ -23,10 +23,10 @@ describe('a RaftHost iteration', () => {
   it('sends, applies, reports reads and saves, then sends the messages that needed the save', async () => {
     const fixture = await startHost();
 
-    const firstPass = await fixture.turn({
+    const firstPass = await fixture.runReady({
       soft,
       entries: entries(1, 2, 1),
-      hardState: hard(3, 0),
+      hardState: makeHardState(3, 0),
       messages: [heartbeat],
       messagesAfterSave: [reply],
       committed: entries(1, 1, 1),
@@ -47,35 +47,35 @@ describe('a RaftHost iteration', () => {
       'saved 1',
       'send heartbeatReply',
     ]);
-    expect(await fixture.passes()).toEqual([['turn']]);
+    expect(await fixture.runUntilIdle()).toEqual([['turn']]);
   });
 
   it('starts the next write before it reports the previous one as saved', async () => {
     const fixture = await startHost();
     fixture.storage.hold();
-    await fixture.turn({ entries: entries(1, 1, 1) });
-    await fixture.turn({ entries: entries(2, 3, 1) });
+    await fixture.runReady({ entries: entries(1, 1, 1) });
+    await fixture.runReady({ entries: entries(2, 3, 1) });
     fixture.storage.release();
 
-    expect(await fixture.pass()).toEqual(['write 2, commit undefined', 'saved 1', 'saved 2']);
+    expect(await fixture.runPass()).toEqual(['write 2, commit undefined', 'saved 1', 'saved 2']);
   });
 
   it('runs once for several schedule() calls', async () => {
     const fixture = await startHost();
     for (let i = 0; i < 3; i += 1) fixture.host.schedule();
 
-    expect(await fixture.passes()).toEqual([['turn']]);
+    expect(await fixture.runUntilIdle()).toEqual([['turn']]);
   });
 
   it('is not scheduled by a message that produces no Ready', async () => {
     const fixture = await startHost();
     fixture.host.step(heartbeat);
-    const idlePasses = await fixture.passes();
-    fixture.wants({ messages: [reply] });
+    const idlePasses = await fixture.runUntilIdle();
+    fixture.queueReady({ messages: [reply] });
     fixture.host.step(heartbeat);
 
     expect(idlePasses).toEqual([]);
-    expect((await fixture.passes())[0]).toEqual([
+    expect((await fixture.runUntilIdle())[0]).toEqual([
       'heartbeat of b2 in 3',
       'heartbeat of b2 in 3',
       'turn',
@@ -87,11 +87,11 @@ describe('a RaftHost iteration', () => {
   it('yields to socket I/O after 32 Readys', async () => {
     const fixture = await startHost();
     fixture.storage.hold();
-    await fixture.turn({ entries: entries(1, 1, 1) });
-    for (let i = 0; i < 40; i += 1) fixture.wants({ messages: [reply] });
+    await fixture.runReady({ entries: entries(1, 1, 1) });
+    for (let i = 0; i < 40; i += 1) fixture.queueReady({ messages: [reply] });
     fixture.host.schedule();
 
-    const passes = await fixture.passes();
+    const passes = await fixture.runUntilIdle();
     const sendsPerPass = passes.map(
       (lines) => lines.filter((line) => line.startsWith('send')).length,
     );
@@ -103,17 +103,17 @@ describe('a RaftHost iteration', () => {
 describe('RaftHost timers', () => {
   it('ticks the core, and saves a lone commit index on every tenth tick', async () => {
     const fixture = await startHost();
-    await fixture.turn({ hardState: hard(1, 5) });
-    await fixture.passes();
+    await fixture.runReady({ hardState: makeHardState(1, 5) });
+    await fixture.runUntilIdle();
 
     await fixture.clock.advance(99);
-    const beforeDeadline = await fixture.pass();
+    const beforeDeadline = await fixture.runPass();
     await fixture.clock.advance(1);
-    const firstPass = await fixture.pass();
+    const firstPass = await fixture.runPass();
     const laterPasses: string[][] = [];
     for (let i = 0; i < 9; i += 1) {
       await fixture.clock.advance(100);
-      laterPasses.push(await fixture.pass());
+      laterPasses.push(await fixture.runPass());
     }
 
     expect(beforeDeadline).toEqual([]);
@@ -124,39 +124,39 @@ describe('RaftHost timers', () => {
 
   it("wakes the core only for its latest wake request, with that request's token", async () => {
     const fixture = await startHost();
-    await fixture.turn({ wake: { afterMs: 10, token: 4 } });
-    await fixture.turn({ wake: { afterMs: 20, token: 5 } });
-    await fixture.passes();
+    await fixture.runReady({ wake: { afterMs: 10, token: 4 } });
+    await fixture.runReady({ wake: { afterMs: 20, token: 5 } });
+    await fixture.runUntilIdle();
 
     await fixture.clock.advance(19);
-    const beforeDeadline = await fixture.pass();
+    const beforeDeadline = await fixture.runPass();
     await fixture.clock.advance(1);
 
     expect(beforeDeadline).toEqual([]);
-    expect(await fixture.pass()).toEqual(['wake 5', 'turn']);
+    expect(await fixture.runPass()).toEqual(['wake 5', 'turn']);
   });
 
   it('treats chunks of a large message as one heartbeat per tick', async () => {
     const fixture = await startHost();
     fixture.core.leader = 'b2';
-    for (const from of ['b2', 'c3', 'b2']) fixture.host.partCame(from);
-    const followerLines = await fixture.pass();
+    for (const from of ['b2', 'c3', 'b2']) fixture.host.onChunkReceived(from);
+    const followerLines = await fixture.runPass();
     fixture.core.leader = 'me';
     fixture.core.role = 'leader';
-    fixture.host.partCame('b2');
+    fixture.host.onChunkReceived('b2');
     await fixture.clock.advance(100);
-    await fixture.pass();
-    fixture.host.partCame('b2');
+    await fixture.runPass();
+    fixture.host.onChunkReceived('b2');
 
     expect(followerLines).toEqual(['heartbeat of b2 in 3']);
-    expect(await fixture.pass()).toEqual(['heartbeatReply of b2 in 3']);
+    expect(await fixture.runPass()).toEqual(['heartbeatReply of b2 in 3']);
   });
 });
 
 describe('committed entries', () => {
   it('are applied 256 KiB at a time, yielding in between', async () => {
     const fixture = await startHost();
-    const halfBudget = 'x'.repeat(128 * 1024 - entryBytes);
+    const halfBudget = 'x'.repeat(128 * 1024 - entryOverheadBytes);
     const committed = textEntries(
       1,
       halfBudget,
@@ -167,10 +167,10 @@ describe('committed entries', () => {
       halfBudget,
     );
 
-    const firstPass = await fixture.turn({ committed });
+    const firstPass = await fixture.runReady({ committed });
 
     expect(firstPass).toEqual(['turn', 'saved 1', 'apply 1', 'apply 2']);
-    expect(await fixture.passes()).toEqual([
+    expect(await fixture.runUntilIdle()).toEqual([
       ['turn', 'applied', 'apply 3', 'apply 4', 'apply 5'],
       ['applied', 'apply 6', 'applied', 'turn'],
     ]);
@@ -179,9 +179,11 @@ describe('committed entries', () => {
   it('wait for a long command to finish', async () => {
     const fixture = await startHost();
 
-    const firstPass = await fixture.turn({ committed: textEntries(1, 'long', 'short', 'short') });
-    const secondPass = await fixture.turn({ committed: textEntries(4, 'short') });
-    const remainingPasses = await fixture.passes();
+    const firstPass = await fixture.runReady({
+      committed: textEntries(1, 'long', 'short', 'short'),
+    });
+    const secondPass = await fixture.runReady({ committed: textEntries(4, 'short') });
+    const remainingPasses = await fixture.runUntilIdle();
 
     expect(firstPass).toEqual(['turn', 'saved 1', 'apply 1']);
     expect(secondPass).toEqual(['turn', 'saved 2', 'a part']);
@@ -203,12 +205,12 @@ describe('committed entries', () => {
     const [large, long] = textEntries(1, 'x'.repeat(256 * 1024), 'long');
     const committed = [large!, memberEntry(2, 'd4'), { ...long!, index: 3 }];
 
-    await fixture.turn({ committed });
-    const before = [fixture.state.appliedIndex, fixture.host.hasOldMembers];
-    await fixture.pass();
+    await fixture.runReady({ committed });
+    const before = [fixture.state.appliedIndex, fixture.host.hasStaleMembership];
+    await fixture.runPass();
 
     expect(before).toEqual([1, true]);
-    expect([fixture.state.appliedIndex, fixture.host.hasOldMembers]).toEqual([2, false]);
+    expect([fixture.state.appliedIndex, fixture.host.hasStaleMembership]).toEqual([2, false]);
   });
 });
 
@@ -225,12 +227,12 @@ describe('a snapshot from the leader', () => {
     const fixture = await startHost();
     await storeSnapshot(fixture, 50, 'some content');
 
-    const firstPass = await fixture.turn({
+    const firstPass = await fixture.runReady({
       snapshot: meta(50),
       committed: textEntries(50, 'a', 'b'),
     });
-    const wasStale = fixture.host.hasOldMembers;
-    const remainingPasses = await fixture.passes();
+    const wasStale = fixture.host.hasStaleMembership;
+    const remainingPasses = await fixture.runUntilIdle();
 
     expect(firstPass).toEqual(['turn', 'write 0, commit undefined', 'restore 50', 'saved 1']);
     expect(wasStale).toBe(true);
@@ -244,17 +246,17 @@ describe('a snapshot from the leader', () => {
       'applied',
       'turn',
     ]);
-    expect(fixture.host.hasOldMembers).toBe(false);
+    expect(fixture.host.hasStaleMembership).toBe(false);
   });
 
   it('cancels a long command, and later ones still run one step per pass', async () => {
     const fixture = await startHost();
-    fixture.state.pauses = false;
+    fixture.state.yieldsInRestore = false;
     await storeSnapshot(fixture, 50, 'content');
-    await fixture.turn({ committed: textEntries(1, 'long') });
+    await fixture.runReady({ committed: textEntries(1, 'long') });
 
-    await fixture.turn({ snapshot: meta(50), committed: textEntries(51, 'long') });
-    const passes = await fixture.passes();
+    await fixture.runReady({ snapshot: meta(50), committed: textEntries(51, 'long') });
+    const passes = await fixture.runUntilIdle();
 
     const stepsPerPass = passes.map((lines) => lines.filter((line) => line === 'a part').length);
     expect(stepsPerPass.filter((count) => count > 0)).toEqual([1, 1]);
@@ -273,11 +275,11 @@ describe('a snapshot from the leader', () => {
           ? new Promise((resolve) => (resume = resolve))
           : Promise.resolve();
 
-      const lines = await fixture.turn({ snapshot: meta(50) });
-      fixture.wants({ snapshot: meta(60) });
+      const lines = await fixture.runReady({ snapshot: meta(50) });
+      fixture.queueReady({ snapshot: meta(60) });
       resume();
       fixture.host.schedule();
-      lines.push(...(await fixture.passes()).flat());
+      lines.push(...(await fixture.runUntilIdle()).flat());
 
       expect(lines.filter((line) => line.startsWith('restore'))).toEqual([
         ...(isDuringRead ? [] : ['restore 50']),
@@ -291,9 +293,9 @@ describe('a snapshot from the leader', () => {
 describe('a stopped RaftHost', () => {
   it('reports a fatal error once and then does nothing', async () => {
     const fixture = await startHost();
-    await fixture.turn({ wake: { afterMs: 10, token: 1 } });
+    await fixture.runReady({ wake: { afterMs: 10, token: 1 } });
     fixture.storage.hold();
-    await fixture.turn({ entries: entries(1, 1, 1), committed: textEntries(1, 'long') });
+    await fixture.runReady({ entries: entries(1, 1, 1), committed: textEntries(1, 'long') });
     fixture.failure = new Error('a bad message');
     fixture.host.step(heartbeat);
     fixture.failure = undefined;
@@ -302,22 +304,22 @@ describe('a stopped RaftHost', () => {
 
     fixture.storage.fail();
     fixture.host.step(heartbeat);
-    fixture.wants({ messages: [reply] });
+    fixture.queueReady({ messages: [reply] });
     fixture.host.schedule();
     await fixture.clock.advance(1_000);
 
     expect(linesAtFailure).toEqual(['fatal: a bad message']);
     expect(fixture.host.isClosed).toBe(true);
-    expect((await fixture.passes()).flat()).toEqual([]);
+    expect((await fixture.runUntilIdle()).flat()).toEqual([]);
     expect(timers).toBe(0);
   });
 
   it('does not finish restoring a snapshot', async () => {
     const fixture = await startHost();
-    await fixture.turn({ snapshot: { index: 50, term: 2, voters: ['me'] } });
+    await fixture.runReady({ snapshot: { index: 50, term: 2, voters: ['me'] } });
 
     fixture.host.close();
 
-    expect((await fixture.passes()).flat()).toEqual([]);
+    expect((await fixture.runUntilIdle()).flat()).toEqual([]);
   });
 });

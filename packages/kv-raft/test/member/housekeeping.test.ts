@@ -11,10 +11,10 @@ import type { Proposals } from '../../src/member/proposals.js';
 import { entryLevel } from '../../src/disk/entry-level.js';
 import { encodeRequest } from '../../src/disk/request-codec.js';
 import type { Request } from '../../src/disk/request-codec.js';
-import { nobody } from '../support/applying.js';
+import { noopListener } from '../support/applying.js';
 import { Counter } from '../support/counter.js';
 import { memberEntry } from '../support/entries.js';
-import { set } from '../support/test-cluster.js';
+import { setCommand } from '../support/test-cluster.js';
 
 type Proposal = {
   readonly request: Request;
@@ -28,7 +28,7 @@ const localClientUrls = ['http://b:2379', 'http://a:2379'];
 class Fixture {
   readonly clock = new ManualClock();
   readonly log = new RecordingLog();
-  readonly applier = new Applier(nobody);
+  readonly applier = new Applier(noopListener);
   readonly #proposals: Proposal[] = [];
   readonly housekeeping: Housekeeping;
   #index = 2;
@@ -54,9 +54,9 @@ class Fixture {
   }
 
   /** Applies a publish command from b2. */
-  other(version: string, clientUrls: readonly string[] = []): void {
+  publishPeer(version: string, clientUrls: readonly string[] = []): void {
     const capabilities = { level: entryLevel.learners, version };
-    this.apply(publishCommand({ id: 'b2', name: 'two', clientUrls, understands: capabilities }));
+    this.apply(publishCommand({ id: 'b2', name: 'two', clientUrls, capabilities }));
   }
 
   tick(role: 'leader' | 'follower' | 'leaderless'): void {
@@ -94,7 +94,7 @@ describe("publishing a member's attributes", () => {
     const fixture = new Fixture();
     fixture.tick('follower');
     const beforeLeaderEntry = await fixture.settle();
-    fixture.apply(set('key'));
+    fixture.apply(setCommand('key'));
     fixture.tick('leaderless');
     const leaderless = await fixture.settle();
     fixture.tick('follower');
@@ -121,15 +121,13 @@ describe("publishing a member's attributes", () => {
   it.each([
     ['its name', { name: 'other' }],
     ['its list of client URLs', { clientUrls: ['http://a:2379'] }],
-    ['its version', { understands: { level: entryLevel.learners, version: '3.4.0' } }],
-    ['its entry level', { understands: { level: entryLevel.v3, version: '3.5.0' } }],
+    ['its version', { capabilities: { level: entryLevel.learners, version: '3.4.0' } }],
+    ['its entry level', { capabilities: { level: entryLevel.v3, version: '3.5.0' } }],
   ])('publishes again if %s has changed since the last run', async (_label, previous) => {
     const fixture = new Fixture({ v3: new Counter(), version: '3.5.0' });
     const capabilities = { level: entryLevel.learners, version: '3.5.0' };
     const clientUrls = [...localClientUrls].sort();
-    fixture.apply(
-      publishCommand({ id: 'a1', name: 'one', clientUrls, understands: capabilities, ...previous }),
-    );
+    fixture.apply(publishCommand({ id: 'a1', name: 'one', clientUrls, capabilities, ...previous }));
 
     fixture.tick('follower');
 
@@ -140,7 +138,7 @@ describe("publishing a member's attributes", () => {
 
   it('warns once about client URLs that another member also advertises', async () => {
     const fixture = new Fixture();
-    fixture.other('2.3.0', ['http://a:2379', 'http://c:2379']);
+    fixture.publishPeer('2.3.0', ['http://a:2379', 'http://c:2379']);
     for (let i = 0; i < 3; i += 1) {
       fixture.tick('follower');
       await fixture.settle();
@@ -155,7 +153,7 @@ describe("publishing a member's attributes", () => {
 
   it('does not publish for a removed member', async () => {
     const fixture = new Fixture();
-    fixture.apply(set('key'));
+    fixture.apply(setCommand('key'));
     fixture.applier.members.applyChange({ kind: 'remove', node: 'a1', context: Buffer.from('{}') });
 
     fixture.tick('follower');
@@ -201,7 +199,7 @@ describe('the cluster version', () => {
       await fixture.settle();
       fixture.tick('leader');
       const beforePeerPublished = await fixture.settle();
-      fixture.other(version);
+      fixture.publishPeer(version);
 
       fixture.tick('follower');
       const byFollower = await fixture.settle();
@@ -227,7 +225,7 @@ describe('the cluster version', () => {
 
   it('is not raised before it is initialized', async () => {
     const fixture = new Fixture({ v3: new Counter(), version: '3.5.0' });
-    fixture.other('3.5.0');
+    fixture.publishPeer('3.5.0');
     fixture.tick('leader');
     await fixture.settle();
 
@@ -239,7 +237,7 @@ describe('the cluster version', () => {
   it('is proposed again after a reelection, and after a failure', async () => {
     const fixture = new Fixture({ v3: new Counter(), version: '3.5.0' });
     fixture.apply(clusterVersionCommand('2.3.0'));
-    fixture.other('3.5.0');
+    fixture.publishPeer('3.5.0');
     fixture.tick('leader');
     await fixture.settle();
     fixture.tick('leader');
@@ -257,7 +255,7 @@ describe('the cluster version', () => {
 describe('key expiry', () => {
   it('is proposed by the leader every 500 ms, one at a time, while any key has a TTL', async () => {
     const fixture = new Fixture();
-    fixture.apply(set('key'));
+    fixture.apply(setCommand('key'));
     fixture.tick('leader');
     await fixture.settle();
     const tickAndSettle = async (succeeds = true): Promise<readonly string[]> => {
@@ -268,7 +266,7 @@ describe('key expiry', () => {
     await fixture.clock.advance(1_000);
     const withoutExpiringKeys = await tickAndSettle();
     const expiration = fixture.clock.wallTime() + 60_000;
-    fixture.apply({ ...set('key'), expiration } as Command);
+    fixture.apply({ ...setCommand('key'), expiration } as Command);
     fixture.tick('follower');
     const byFollower = await fixture.settle();
     const rounds = [await tickAndSettle()];

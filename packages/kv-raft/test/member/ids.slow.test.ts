@@ -2,9 +2,9 @@
 import { describe, expect, it } from 'vitest';
 import { clusterId, memberId } from '../../src/member/ids.js';
 import { get } from '../support/exchange.js';
-import { etcdFound, startEtcd } from '../support/programs.js';
+import { hasEtcd, startEtcd } from '../support/programs.js';
 
-describe.runIf(etcdFound)('a real etcd', () => {
+describe.runIf(hasEtcd)('a real etcd', () => {
   it('computes the same IDs from the same flags', async () => {
     await using etcd = await startEtcd(['--initial-cluster-token', 'a token of its own']);
 

@@ -6,19 +6,14 @@ import { Applier } from '../../src/member/applier.js';
 import { KnownPeers } from '../../src/member/known-peers.js';
 import { publishCommand } from '../../src/member/members.js';
 import { encodeRequest } from '../../src/disk/request-codec.js';
-import { nobody } from '../support/applying.js';
+import { noopListener } from '../support/applying.js';
 import { memberEntry, setEntry } from '../support/entries.js';
 
 const lingerMs = 1_000;
 
 function publishEntry(index: number, id: string): Entry {
   const capabilities = { level: 1, version: '2.3.0' };
-  const command = publishCommand({
-    id,
-    name: `name-${id}`,
-    clientUrls: [],
-    understands: capabilities,
-  });
+  const command = publishCommand({ id, name: `name-${id}`, clientUrls: [], capabilities });
   const data = encodeRequest({ session: 7, sequence: index, low: 1 }, command);
   return { index, term: 1, kind: 'command', data, change: undefined };
 }
@@ -26,7 +21,7 @@ function publishEntry(index: number, id: string): Entry {
 /** Creates member a1, with outdated seed addresses for a1, b2 and c3. */
 function createFixture() {
   const clock = new ManualClock();
-  const applier = new Applier(nobody);
+  const applier = new Applier(noopListener);
   const lingerExpiries: number[] = [];
   const peers = new KnownPeers({
     self: 'a1',
@@ -34,9 +29,9 @@ function createFixture() {
     seeds: ['a1', 'b2', 'c3'].map((id) => ({ id, peerUrls: [`http://old-${id}:2380`] })),
     clock,
     lingerMs,
-    onGone: () => void lingerExpiries.push(clock.now()),
+    onLingerExpired: () => void lingerExpiries.push(clock.now()),
   });
-  return { clock, applier, gone: lingerExpiries, peers };
+  return { clock, applier, lingerExpiries, peers };
 }
 
 const peer = (id: string, hasStarted = false, host = id) => ({
@@ -63,9 +58,9 @@ describe('KnownPeers', () => {
     for (const [i, id] of ['a1', 'b2', 'c3'].entries()) applier.apply(memberEntry(i + 1, id));
 
     const isNew = [
-      peers.look([setEntry(4, 'key', 'value')]),
-      peers.look([setEntry(4, 'key', 'value'), publishEntry(5, 'b2')]),
-      peers.look([publishEntry(6, 'b2')]),
+      peers.scanEntries([setEntry(4, 'key', 'value')]),
+      peers.scanEntries([setEntry(4, 'key', 'value'), publishEntry(5, 'b2')]),
+      peers.scanEntries([publishEntry(6, 'b2')]),
     ];
     applier.apply(publishEntry(4, 'c3'));
 
@@ -74,17 +69,17 @@ describe('KnownPeers', () => {
   });
 
   it('keeps a removed peer for lingerMs, without URLs to dial', async () => {
-    const { clock, applier, gone: lingerExpiries, peers } = createFixture();
+    const { clock, applier, lingerExpiries, peers } = createFixture();
     applier.apply(memberEntry(1, 'a1'));
     const leaving = { id: 'b2', peerUrls: [] };
 
-    peers.removed('b2');
+    peers.onMemberRemoved('b2');
     await clock.advance(lingerMs - 1);
     expect([peers.list(), lingerExpiries]).toEqual([[leaving], []]);
     await clock.advance(1);
     expect([peers.list(), lingerExpiries]).toEqual([[], [lingerMs]]);
 
-    peers.removed('b2');
+    peers.onMemberRemoved('b2');
     peers.close();
     expect([peers.list(), clock.pendingTimers]).toEqual([[], 0]);
   });

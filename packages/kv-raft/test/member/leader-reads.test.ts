@@ -8,10 +8,10 @@ class Fixture {
   readonly core = {
     role: 'leader' as Role,
     leader: 'me' as string | undefined,
-    takes: true,
+    acceptsReads: true,
     requestRead: (id: number, from?: string) => {
       this.lines.push(`core: ${id} of ${from ?? 'here'}`);
-      return this.core.takes
+      return this.core.acceptsReads
         ? ({ ok: true } as const)
         : ({ ok: false, reason: 'not-leader', leader: undefined } as const);
     },
@@ -39,11 +39,11 @@ describe('LeaderReads on the leader', () => {
   it('responds once to each local or remote request', () => {
     const { reads, lines } = new Fixture();
 
-    expect(reads.ask(70)).toBe(true);
-    reads.askedBy('b2', 80);
-    reads.answered(1, 12);
-    reads.answered(2, 13);
-    for (const id of [1, 2]) reads.answered(id, undefined);
+    expect(reads.requestReadIndex(70)).toBe(true);
+    reads.onPeerRequest('b2', 80);
+    reads.onCoreResult(1, 12);
+    reads.onCoreResult(2, 13);
+    for (const id of [1, 2]) reads.onCoreResult(id, undefined);
 
     expect(lines).toEqual([
       'core: 1 of here',
@@ -55,22 +55,22 @@ describe('LeaderReads on the leader', () => {
 
   it('fails pending requests when the core fails them, so that they can be retried', () => {
     const { reads, lines } = new Fixture();
-    reads.ask(70);
-    reads.askedBy('b2', 80);
+    reads.requestReadIndex(70);
+    reads.onPeerRequest('b2', 80);
 
-    for (const id of [1, 2]) reads.answered(id, undefined);
-    reads.answered(1, 12);
+    for (const id of [1, 2]) reads.onCoreResult(id, undefined);
+    reads.onCoreResult(1, 12);
 
     expect(lines.slice(2)).toEqual(['70 failed', responseLine(80)]);
   });
 
   it('fails a request immediately if the core rejects it, and does not respond again', () => {
     const { core, reads, lines } = new Fixture();
-    core.takes = false;
+    core.acceptsReads = false;
 
-    expect(reads.ask(70)).toBe(false);
-    reads.askedBy('b2', 80);
-    for (const id of [1, 2]) reads.answered(id, undefined);
+    expect(reads.requestReadIndex(70)).toBe(false);
+    reads.onPeerRequest('b2', 80);
+    for (const id of [1, 2]) reads.onCoreResult(id, undefined);
 
     expect(lines.slice(1)).toEqual(['core: 2 of b2', responseLine(80)]);
   });
@@ -78,15 +78,15 @@ describe('LeaderReads on the leader', () => {
 
 describe('LeaderReads on a follower', () => {
   it.each([
-    { leader: 'c3', connected: true, asks: true },
-    { leader: 'c3', connected: false, asks: false },
-    { leader: undefined, connected: true, asks: false },
+    { leader: 'c3', connected: true, forwards: true },
+    { leader: 'c3', connected: false, forwards: false },
+    { leader: undefined, connected: true, forwards: false },
   ])('forwards only to a connected leader (leader: $leader, connected: $connected)', (row) => {
     const fixture = new Fixture();
     Object.assign(fixture.core, { role: 'follower', leader: row.leader });
     fixture.connected = row.connected;
 
-    expect(fixture.reads.ask(70)).toBe(row.asks);
-    expect(fixture.lines).toEqual(row.asks ? ['to c3: {"kind":"readIndex","round":70}'] : []);
+    expect(fixture.reads.requestReadIndex(70)).toBe(row.forwards);
+    expect(fixture.lines).toEqual(row.forwards ? ['to c3: {"kind":"readIndex","round":70}'] : []);
   });
 });

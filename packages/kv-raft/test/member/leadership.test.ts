@@ -2,14 +2,14 @@
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import type { NodeId, SoftState } from '@corral/raft';
 import { describe, expect, it } from 'vitest';
-import { Leadership, goesFirst } from '../../src/member/leadership.js';
-import { cluster } from '../support/test-cluster.js';
+import { Leadership, shouldCampaignFirst } from '../../src/member/leadership.js';
+import { startCluster } from '../support/test-cluster.js';
 
 it('logs the candidacy and each vote once', async () => {
-  const cluster = cluster();
+  const cluster = startCluster();
   const leader = await cluster.leader();
   const { term } = leader.server.backend.raft;
-  await cluster.outcome(cluster.write(leader, 'key'));
+  await cluster.waitFor(cluster.write(leader, 'key'));
   const electionLines = (): unknown =>
     cluster.log.lines.flatMap(({ message, fields }) =>
       ['stands for election', 'votes'].includes(message) ? [[message, fields]] : [],
@@ -31,7 +31,7 @@ it('logs the candidacy and each vote once', async () => {
 });
 
 it('elects a leader quickly and without a split vote after a full partition heals', async () => {
-  const cluster = cluster();
+  const cluster = startCluster();
   const { term } = (await cluster.leader()).server.backend.raft;
   const ids = [...cluster.members.keys()];
   for (const id of ids) cluster.network.isolate(id);
@@ -61,11 +61,11 @@ describe('Leadership', () => {
   it('considers a state recorded only if both leader and term match', () => {
     const [clock, logger] = [new ManualClock(), new RecordingLog()];
     const leadership = new Leadership({ self: 'a1', clock, logger, soft: softState(1) });
-    leadership.note(softState(2, 'b2'));
+    leadership.record(softState(2, 'b2'));
 
     const states = [softState(2, 'b2'), softState(2, 'c3'), softState(3, 'b2')];
 
-    expect(states.map((state) => leadership.isNoted(state))).toEqual([true, false, false]);
+    expect(states.map((state) => leadership.isRecorded(state))).toEqual([true, false, false]);
   });
 
   it('tracks when a leader was elected or lost', async () => {
@@ -74,8 +74,8 @@ describe('Leadership', () => {
     const logger = new RecordingLog();
     const leadership = new Leadership({ self: 'a1', clock, logger, soft: softState(1) });
     const currentState = (): unknown => [
-      leadership.seen,
-      leadership.changes,
+      leadership.hasSeenLeader,
+      leadership.changeCount,
       leadership.leaderlessSince,
       leadership.leaderSince,
       leadership.leaderSinceWallTime,
@@ -94,7 +94,7 @@ describe('Leadership', () => {
       softState(5, 'c3'),
     ]) {
       await clock.advance(10);
-      results.push([leadership.note(state), currentState()]);
+      results.push([leadership.record(state), currentState()]);
     }
 
     const withLeader = (changes: number, since: number): unknown => [
@@ -105,14 +105,14 @@ describe('Leadership', () => {
       1_000_000 + since,
     ];
     expect(results).toEqual([
-      [{ lost: false, found: false }, [false, 0, 5, undefined, undefined]],
-      [{ lost: false, found: true }, withLeader(1, 25)],
+      [{ lost: false, elected: false }, [false, 0, 5, undefined, undefined]],
+      [{ lost: false, elected: true }, withLeader(1, 25)],
       [undefined, withLeader(1, 25)],
-      [{ lost: true, found: true }, withLeader(2, 45)],
-      [{ lost: true, found: false }, [true, 2, 55, 45, 1_000_045]],
-      [{ lost: false, found: false }, [true, 2, 55, 45, 1_000_045]],
-      [{ lost: false, found: true }, withLeader(3, 75)],
-      [{ lost: true, found: true }, withLeader(4, 85)],
+      [{ lost: true, elected: true }, withLeader(2, 45)],
+      [{ lost: true, elected: false }, [true, 2, 55, 45, 1_000_045]],
+      [{ lost: false, elected: false }, [true, 2, 55, 45, 1_000_045]],
+      [{ lost: false, elected: true }, withLeader(3, 75)],
+      [{ lost: true, elected: true }, withLeader(4, 85)],
     ]);
     expect(logger.lines.map(({ message, fields }) => [message, fields])).toEqual([
       ['leader elected', { term: 2, leader: 'b2', role: 'follower' }],
@@ -133,9 +133,9 @@ describe('Leadership', () => {
       softState(2, undefined, 'b2'),
       softState(2, undefined, 'b2'),
     ]) {
-      leadership.note(state);
+      leadership.record(state);
     }
-    for (const term of [3, 4, 4]) leadership.note(softState(term, undefined, 'a1'));
+    for (const term of [3, 4, 4]) leadership.record(softState(term, undefined, 'a1'));
 
     expect(logger.lines.map(({ message, fields }) => [message, fields])).toEqual([
       ['votes', { term: 2, candidate: 'b2' }],
@@ -157,6 +157,6 @@ describe('shouldCampaignFirst', () => {
     [['a1', 'b2', 'c3', 'd4'], ['d4', 'c3'], true],
     [['b2', 'c3', 'd4'], ['b2', 'c3', 'd4'], false],
   ])('with voters %j and a1 connected to %j returns %s', (voters, connected, expected) => {
-    expect(goesFirst('a1', voters, (id) => connected.includes(id))).toBe(expected);
+    expect(shouldCampaignFirst('a1', voters, (id) => connected.includes(id))).toBe(expected);
   });
 });

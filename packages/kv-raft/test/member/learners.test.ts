@@ -7,11 +7,11 @@ import { MemberMetrics } from '../../src/member/member-metrics.js';
 import { entryLevel } from '../../src/disk/entry-level.js';
 import { Counter } from '../support/counter.js';
 import { MemoryStorage } from '../support/memory-storage.js';
-import { cluster, takesChanges, turns } from '../support/test-cluster.js';
+import { startCluster, waitUntilHealthy, runEventLoop } from '../support/test-cluster.js';
 import type { TestCluster, TestMember } from '../support/test-cluster.js';
 
 function startV3Cluster(ids: readonly string[], options = {}): TestCluster {
-  return cluster([...ids], { makeV3: () => new Counter(), ...options });
+  return startCluster([...ids], { makeV3: () => new Counter(), ...options });
 }
 
 /** Adds a learner through `via`, and returns its ID. */
@@ -20,7 +20,7 @@ async function addLearner(
   via: TestMember,
   url = 'http://l9:2380',
 ): Promise<string> {
-  const added = await cluster.outcome(via.server.backend.addLearner([url]));
+  const added = await cluster.waitFor(via.server.backend.addLearner([url]));
   if (!added.ok) throw new Error(JSON.stringify(added.refusal));
   return added.member.id;
 }
@@ -44,15 +44,15 @@ describe('a learner', () => {
   it('receives all writes, also by snapshot, and is not needed for quorum', async () => {
     const cluster = startV3Cluster(['a1'], { snapshotCount: 5, keptEntries: 1 });
     const leader = await cluster.leader();
-    await takesChanges(cluster, leader);
+    await waitUntilHealthy(cluster, leader);
     const id = await addLearner(cluster, leader);
-    for (let i = 0; i < 20; i += 1) await cluster.outcome(cluster.write(leader, `k${i}`));
+    for (let i = 0; i < 20; i += 1) await cluster.waitFor(cluster.write(leader, `k${i}`));
 
     const learner = startEmptyMember(cluster, id);
-    await cluster.until('the learner to catch up', () => cluster.value(learner, 'k19'));
+    await cluster.until('the learner to catch up', () => cluster.localValue(learner, 'k19'));
     await cluster.kill(id);
     const restarted = cluster.start('a1', await cluster.kill('a1'));
-    const writeOutcome = await cluster.outcome(cluster.write(restarted, 'without it'));
+    const writeOutcome = await cluster.waitFor(cluster.write(restarted, 'without it'));
 
     expect(writeOutcome.ok).toBe(true);
     expect(findMember(restarted, id)).toMatchObject({
@@ -70,13 +70,13 @@ describe('a learner', () => {
   it('serves clients after a restart without a leader', async () => {
     const cluster = startV3Cluster(['a1']);
     const leader = await cluster.leader();
-    await takesChanges(cluster, leader);
+    await waitUntilHealthy(cluster, leader);
     const id = await addLearner(cluster, leader);
     const learner = startEmptyMember(cluster, id);
-    await takesChanges(cluster, leader);
+    await waitUntilHealthy(cluster, leader);
     // The learner receives the last entry, but does not learn that it is committed.
-    cluster.network.drops = ({ kind }, _from, to) => kind === 'heartbeat' && to === id;
-    await cluster.outcome(cluster.write(leader, 'last'));
+    cluster.network.shouldDrop = ({ kind }, _from, to) => kind === 'heartbeat' && to === id;
+    await cluster.waitFor(cluster.write(leader, 'last'));
     const { commitIndex } = leader.server.backend.raft;
     await cluster.until('the last entry', () =>
       learner.storage.recover().entries.at(-1)?.index === commitIndex ? true : undefined,
@@ -94,19 +94,19 @@ describe('a learner', () => {
     const metrics = new MemberMetrics();
     const cluster = startV3Cluster(['a1'], { metrics });
     const leader = await cluster.leader();
-    await takesChanges(cluster, leader);
+    await waitUntilHealthy(cluster, leader);
     const id = await addLearner(cluster, leader);
     const promote = (via: TestMember): Promise<MemberOutcome> =>
-      cluster.outcome(via.server.backend.promoteMember(id));
+      cluster.waitFor(via.server.backend.promoteMember(id));
     const beforeStart = await promote(leader);
     const learner = startEmptyMember(cluster, id);
-    await takesChanges(cluster, leader);
+    await waitUntilHealthy(cluster, leader);
 
     // The learner forwards the request, and the leader validates it.
     const promoted = await promote(learner);
     const secondPromotion = await promote(leader);
     await cluster.kill(id);
-    const writeOutcome = await cluster.outcome(cluster.write(leader, 'no quorum'));
+    const writeOutcome = await cluster.waitFor(cluster.write(leader, 'no quorum'));
 
     expect(beforeStart).toEqual(learnerRejection('not-ready'));
     expect(promoted).toMatchObject({ ok: true, member: { id, name: `name-${id}` } });
@@ -119,13 +119,13 @@ describe('a learner', () => {
   it('stays a learner when its URLs change, and can be removed', async () => {
     const cluster = startV3Cluster(['a1', 'b2', 'c3']);
     const leader = await cluster.leader();
-    await takesChanges(cluster, leader);
+    await waitUntilHealthy(cluster, leader);
     const id = await addLearner(cluster, leader);
     const learner = startEmptyMember(cluster, id);
-    await takesChanges(cluster, leader);
+    await waitUntilHealthy(cluster, leader);
 
-    const moved = await cluster.outcome(leader.server.backend.updateMember(id, ['http://m1:2380']));
-    const removed = await cluster.outcome(leader.server.backend.removeMember(id));
+    const moved = await cluster.waitFor(leader.server.backend.updateMember(id, ['http://m1:2380']));
+    const removed = await cluster.waitFor(leader.server.backend.removeMember(id));
     await cluster.until('its removal', () => (learner.removed ? true : undefined));
 
     expect(moved).toMatchObject({
@@ -139,15 +139,15 @@ describe('a learner', () => {
   it('is never the target of a leadership transfer', async () => {
     const cluster = startV3Cluster(['a1']);
     const leader = await cluster.leader();
-    await takesChanges(cluster, leader);
+    await waitUntilHealthy(cluster, leader);
     const learner = startEmptyMember(cluster, await addLearner(cluster, leader));
-    await takesChanges(cluster, leader);
+    await waitUntilHealthy(cluster, leader);
 
     const { term } = leader.server.backend.raft;
 
-    await cluster.outcome(leader.server.handOver(1_000));
+    await cluster.waitFor(leader.server.handOver(1_000));
     await cluster.clock.advance(1_000);
-    await turns();
+    await runEventLoop();
 
     expect(leader.server.backend.raft).toMatchObject({ role: 'leader', term });
     expect(learner.server.backend.raft).toMatchObject({ role: 'follower', term });
@@ -156,17 +156,17 @@ describe('a learner', () => {
   it('is limited to one at a time, and needs a unique peer URL', async () => {
     const cluster = startV3Cluster(['a1']);
     const leader = await cluster.leader();
-    await takesChanges(cluster, leader);
+    await waitUntilHealthy(cluster, leader);
     await addLearner(cluster, leader);
     const add = (url: string): Promise<MemberOutcome> =>
-      cluster.outcome(leader.server.backend.addLearner([url]));
+      cluster.waitFor(leader.server.backend.addLearner([url]));
 
     expect(await add('http://m1:2380')).toEqual(learnerRejection('too-many'));
     expect(await add('http://a1:2380')).toEqual({
       ok: false,
       refusal: { kind: 'peer-url-exists' },
     });
-    expect(await cluster.outcome(leader.server.backend.promoteMember('123'))).toEqual({
+    expect(await cluster.waitFor(leader.server.backend.promoteMember('123'))).toEqual({
       ok: false,
       refusal: { kind: 'not-found' },
     });
@@ -176,12 +176,12 @@ describe('a learner', () => {
 describe('a cluster with a member on an older version', () => {
   it('rejects learners on every member until that member is upgraded', async () => {
     const oldMembers = new Set<NodeId>(['c3']);
-    const cluster = cluster(['a1', 'b2', 'c3'], {
+    const cluster = startCluster(['a1', 'b2', 'c3'], {
       makeV3: (id) => (oldMembers.has(id) ? undefined : new Counter()),
     });
-    await takesChanges(cluster, await cluster.leader());
+    await waitUntilHealthy(cluster, await cluster.leader());
     const add = (member: TestMember): Promise<MemberOutcome> =>
-      cluster.outcome(member.server.backend.addLearner(['http://l9:2380']));
+      cluster.waitFor(member.server.backend.addLearner(['http://l9:2380']));
     const message =
       'learners can be added once all members support them; not yet supported by: name-c3';
     const rejection = { kind: 'failed', failure: 'E_V3_MEMBERS', message };
@@ -197,21 +197,21 @@ describe('a cluster with a member on an older version', () => {
       const lines = cluster.log.lines.filter(({ message }) => message.includes('{Name:name-c3 '));
       return lines[1];
     });
-    await takesChanges(cluster, upgraded);
+    await waitUntilHealthy(cluster, upgraded);
     expect(await add(upgraded)).toMatchObject({ ok: true, member: { isLearner: true } });
     expect(upgraded.server.backend.members().filter(({ isLearner }) => isLearner)).toHaveLength(1);
   });
 
   it('accepts a learner as soon as that member reports support on connecting', async () => {
-    const cluster = cluster(['a1', 'b2', 'c3'], {
+    const cluster = startCluster(['a1', 'b2', 'c3'], {
       makeV3: (id) => (id === 'c3' ? undefined : new Counter()),
     });
     const leader = await cluster.leader();
-    await takesChanges(cluster, leader);
+    await waitUntilHealthy(cluster, leader);
 
     leader.server.onPeerUp('c3', entryLevel.learners);
 
     const added = leader.server.backend.addLearner(['http://l9:2380']);
-    expect(await cluster.outcome(added)).toMatchObject({ ok: true });
+    expect(await cluster.waitFor(added)).toMatchObject({ ok: true });
   });
 });

@@ -1,30 +1,30 @@
 // Tests what a member concludes from its connections: which peers are up, which have exited, and
 // when to hold an election.
 import { expect, it } from 'vitest';
-import { cluster, turns } from '../support/test-cluster.js';
+import { startCluster, runEventLoop } from '../support/test-cluster.js';
 
 it('reports when a peer connected, or whether it is silent or has exited', async () => {
-  const cluster = cluster();
+  const cluster = startCluster();
   const { id, server } = await cluster.leader();
   const [follower, otherFollower] = await cluster.followers();
   const linkState = (): unknown => server.backend.linkTo(follower.id);
   const linkStates = [linkState()];
 
   cluster.network.isolate(follower.id);
-  await turns();
+  await runEventLoop();
   linkStates.push(linkState());
   await cluster.clock.advance(50);
   const reconnectedAt = cluster.clock.now();
   cluster.network.isolate(follower.id, false);
-  await turns();
+  await runEventLoop();
   linkStates.push(linkState());
   const storage = await cluster.kill(follower.id);
-  await turns();
+  await runEventLoop();
   linkStates.push(linkState());
   cluster.start(follower.id, storage);
-  await turns();
+  await runEventLoop();
   cluster.network.isolate(follower.id);
-  await turns();
+  await runEventLoop();
   linkStates.push(linkState());
 
   expect(linkStates).toEqual([0, 'silent', reconnectedAt, 'ended', 'silent']);
@@ -32,7 +32,7 @@ it('reports when a peer connected, or whether it is silent or has exited', async
 });
 
 it('elects the lowest ID in a new cluster without waiting for an election timeout', async () => {
-  const cluster = cluster();
+  const cluster = startCluster();
 
   const leader = await cluster.leader();
 
@@ -41,7 +41,7 @@ it('elects the lowest ID in a new cluster without waiting for an election timeou
 });
 
 it("elects a new leader immediately when the leader's process exits", async () => {
-  const cluster = cluster();
+  const cluster = startCluster();
   const leader = await cluster.leader();
   const startTime = cluster.clock.now();
 
@@ -52,16 +52,16 @@ it("elects a new leader immediately when the leader's process exits", async () =
 });
 
 it("counts each follower's successful replies and disconnects", async () => {
-  const cluster = cluster();
+  const cluster = startCluster();
   const leader = await cluster.leader();
   const [follower] = await cluster.followers();
-  await cluster.outcome(cluster.write(leader, 'key'));
+  await cluster.waitFor(cluster.write(leader, 'key'));
   const counts = () =>
     leader.server.backend.followerStats().find(({ id }) => id === follower.id)?.counts;
   const before = counts();
 
   cluster.network.isolate(follower.id);
-  await turns();
+  await runEventLoop();
 
   expect(before?.success).toBeGreaterThan(0);
   expect(counts()?.fail).toBe((before?.fail ?? 0) + 1);

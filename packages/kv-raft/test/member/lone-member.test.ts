@@ -4,15 +4,15 @@ import { describe, expect, it } from 'vitest';
 import { entryLevel } from '../../src/disk/entry-level.js';
 import { encodeRequest } from '../../src/disk/request-codec.js';
 import { Applier } from '../../src/member/applier.js';
-import { Counter, add } from '../support/counter.js';
-import { nobody, snapshotOf } from '../support/applying.js';
-import { ofV3, removal, setEntry } from '../support/entries.js';
-import { LoneMember, firstMembers } from '../support/lone-member.js';
-import { cluster, set, turns } from '../support/test-cluster.js';
+import { Counter, addCommand } from '../support/counter.js';
+import { noopListener, takeSnapshot } from '../support/applying.js';
+import { counterEntry, removalEntry, setEntry } from '../support/entries.js';
+import { MemberHarness, bootstrapEntries } from '../support/lone-member.js';
+import { startCluster, setCommand, runEventLoop } from '../support/test-cluster.js';
 
 /** Runs the event loop, then returns the promise's value, or 'pending' if it has not resolved. */
 async function peek<T>(promise: Promise<T>): Promise<T | 'open'> {
-  await turns();
+  await runEventLoop();
   return Promise.race([promise, Promise.resolve('open' as const)]);
 }
 
@@ -20,12 +20,12 @@ const appendAck = { kind: 'appendReply', accepted: true, hintIndex: 0, hintTerm:
 
 describe('a client request', () => {
   it('times out at the first tick after five seconds plus two election timeouts', async () => {
-    const member = new LoneMember({ strictReconfigCheck: false });
+    const member = new MemberHarness({ strictReconfigCheck: false });
     const { backend } = member.server;
     const completions: string[] = [];
     const sendRequests = (): void => {
       const requests = {
-        write: backend.write(set('key')),
+        write: backend.write(setCommand('key')),
         read: backend.readBarrier(),
         change: backend.removeMember('c3'),
       };
@@ -39,7 +39,7 @@ describe('a client request', () => {
     await member.clock.advance(99);
     for (let tick = 0; tick < 75; tick += 1) {
       await member.clock.advance(100);
-      await turns(2);
+      await runEventLoop(2);
     }
 
     const kinds = ['change', 'read', 'write'];
@@ -50,39 +50,39 @@ describe('a client request', () => {
   });
 
   it('is resent at the next tick or to the next leader after a rejection', async () => {
-    const member = new LoneMember();
-    await member.follows();
-    void member.server.backend.write(set('key'));
-    await turns();
-    member.take('propose');
+    const member = new MemberHarness();
+    await member.becomeFollower();
+    void member.server.backend.write(setCommand('key'));
+    await runEventLoop();
+    member.takeSent('propose');
     const rejection = { kind: 'proposalRefused', requestIds: [1], reason: 'not-leader' } as const;
     member.server.onHostMessage('b2', rejection);
-    await turns();
-    const resentImmediately = member.take('propose').length;
+    await runEventLoop();
+    const resentImmediately = member.takeSent('propose').length;
     await member.clock.advance(100);
-    await turns();
+    await runEventLoop();
 
-    const resentAtTick = member.take('propose').length;
+    const resentAtTick = member.takeSent('propose').length;
     member.server.onHostMessage('b2', rejection);
-    await member.hears({ kind: 'heartbeat', from: 'c3', term: 6, readRound: 0, commit: 0 });
+    await member.receive({ kind: 'heartbeat', from: 'c3', term: 6, readRound: 0, commit: 0 });
 
     expect([resentImmediately, resentAtTick]).toEqual([0, 1]);
-    expect(member.take('propose').map(({ to }) => to)).toEqual(['c3']);
+    expect(member.takeSent('propose').map(({ to }) => to)).toEqual(['c3']);
   });
 
   it.each(['this member', 'another member'])(
     'is submitted only once when %s becomes leader while it waits',
     async (newLeader) => {
-      const member = new LoneMember();
-      await member.follows();
-      await member.hears({ kind: 'timeoutNow', term: 5 });
-      const pending = member.server.backend.write(set('key'));
-      await turns();
+      const member = new MemberHarness();
+      await member.becomeFollower();
+      await member.receive({ kind: 'timeoutNow', term: 5 });
+      const pending = member.server.backend.write(setCommand('key'));
+      await runEventLoop();
       if (newLeader === 'this member') {
-        await member.hears({ kind: 'voteReply', term: 6, preVote: false, granted: true });
-        await member.hears({ ...appendAck, term: 6, index: 4 });
+        await member.receive({ kind: 'voteReply', term: 6, preVote: false, granted: true });
+        await member.receive({ ...appendAck, term: 6, index: 4 });
       } else {
-        await member.hears({ kind: 'heartbeat', term: 7, readRound: 0, commit: 0 });
+        await member.receive({ kind: 'heartbeat', term: 7, readRound: 0, commit: 0 });
       }
 
       const isTestWrite = (data: Uint8Array): boolean => String(data).includes('/1/key');
@@ -98,18 +98,18 @@ describe('a client request', () => {
   );
 
   it("is not completed by another member's request with the same sequence number", async () => {
-    const member = new LoneMember();
-    await member.follows();
-    const pending = member.server.backend.write(set('key'));
-    await member.gets([setEntry(4, 'other', 'x', { sequence: 1 })], 4);
+    const member = new MemberHarness();
+    await member.becomeFollower();
+    const pending = member.server.backend.write(setCommand('key'));
+    await member.receiveEntries([setEntry(4, 'other', 'x', { sequence: 1 })], 4);
 
     expect(member.server.backend.raft.appliedIndex).toBe(4);
     expect(await peek(pending)).toBe('open');
   });
 
   it('fails when a peer reports that this member was removed', async () => {
-    const member = new LoneMember();
-    const pending = member.server.backend.write(set('key'));
+    const member = new MemberHarness();
+    const pending = member.server.backend.write(setCommand('key'));
 
     member.server.onRemoved();
 
@@ -118,11 +118,11 @@ describe('a client request', () => {
 });
 
 describe('a forwarded request on the leader', () => {
-  async function startLeader(): Promise<LoneMember> {
-    const member = new LoneMember();
-    await member.leads();
-    await member.hears({ ...appendAck, term: 6, index: firstMembers.length + 1 });
-    member.take('append');
+  async function startLeader(): Promise<MemberHarness> {
+    const member = new MemberHarness();
+    await member.becomeLeader();
+    await member.receive({ ...appendAck, term: 6, index: bootstrapEntries.length + 1 });
+    member.takeSent('append');
     return member;
   }
 
@@ -130,23 +130,23 @@ describe('a forwarded request on the leader', () => {
     const member = await startLeader();
 
     member.server.onHostMessage('b2', { kind: 'readIndex', round: 7 });
-    await turns();
-    const [heartbeat] = member.take('heartbeat');
-    await member.hears({ kind: 'heartbeatReply', term: 6, readRound: heartbeat?.readRound ?? 0 });
+    await runEventLoop();
+    const [heartbeat] = member.takeSent('heartbeat');
+    await member.receive({ kind: 'heartbeatReply', term: 6, readRound: heartbeat?.readRound ?? 0 });
 
-    expect(member.take('readIndexAnswer')).toMatchObject([{ to: 'b2', round: 7 }]);
+    expect(member.takeSent('readIndexAnswer')).toMatchObject([{ to: 'b2', round: 7 }]);
   });
 
   it.each(['propose', 'handOn'] as const)(
     'is handled without waiting for a tick if it is a %s message',
     async (kind) => {
       const member = await startLeader();
-      const command = encodeRequest({ session: 9, sequence: 1, low: 1 }, set('key'));
+      const command = encodeRequest({ session: 9, sequence: 1, low: 1 }, setCommand('key'));
 
       member.server.onHostMessage('b2', { kind, commands: [command] });
-      await turns();
+      await runEventLoop();
 
-      const entries = member.take('append').flatMap((append) => append.entries);
+      const entries = member.takeSent('append').flatMap((append) => append.entries);
       expect(entries.map(({ data }) => data)).toContainEqual(command);
     },
   );
@@ -163,53 +163,55 @@ describe('a forwarded request on the leader', () => {
     const change = Buffer.from(JSON.stringify(unknownMemberRemoval));
 
     member.server.onHostMessage('b2', { kind: 'proposeChange', requestId: 3, change });
-    await turns();
+    await runEventLoop();
 
-    expect(member.take('changeAnswer')).toMatchObject([{ to: 'b2', error: { code: 'not-found' } }]);
+    expect(member.takeSent('changeAnswer')).toMatchObject([
+      { to: 'b2', error: { code: 'not-found' } },
+    ]);
   });
 });
 
 describe('leadership', () => {
   it('fails the ReadIndex requests of peers when the member steps down', async () => {
-    const member = new LoneMember();
-    await member.leads();
+    const member = new MemberHarness();
+    await member.becomeLeader();
     member.server.onHostMessage('c3', { kind: 'readIndex', round: 9 });
-    await turns();
-    const before = member.take('readIndexAnswer');
-    await member.hears({ kind: 'heartbeat', term: 9, readRound: 0, commit: 0 });
+    await runEventLoop();
+    const before = member.takeSent('readIndexAnswer');
+    await member.receive({ kind: 'heartbeat', term: 9, readRound: 0, commit: 0 });
 
     expect(before).toEqual([]);
-    expect(member.take('readIndexAnswer')).toMatchObject([
+    expect(member.takeSent('readIndexAnswer')).toMatchObject([
       { to: 'c3', round: 9, index: undefined },
     ]);
   });
 
   it('fails a v3 read in etcd mode only once a new leader is known', async () => {
-    const member = new LoneMember({ failover: 'etcd' });
-    await member.follows(5);
-    await member.follows(6);
+    const member = new MemberHarness({ failover: 'etcd' });
+    await member.becomeFollower(5);
+    await member.becomeFollower(6);
     const pending = member.server.backend.readBarrierV3();
-    await turns();
+    await runEventLoop();
     for (let tick = 0; tick < 25; tick += 1) {
       await member.clock.advance(100);
-      await turns(2);
+      await runEventLoop(2);
     }
     const { leaderId } = member.server.backend.raft;
     const whileLeaderless = await peek(pending);
-    await member.follows(9);
+    await member.becomeFollower(9);
 
     expect([leaderId, whileLeaderless]).toEqual([undefined, 'open']);
     expect(await peek(pending)).toEqual({ ok: false, failure: 'E_RAFT_LEADER_CHANGED' });
   });
 
   it('resets the follower statistics on reelection', async () => {
-    const member = new LoneMember();
+    const member = new MemberHarness();
     const counts = () =>
       member.server.backend.followerStats().map((follower) => follower.counts.success);
-    await member.leads(5);
-    await member.hears({ ...appendAck, term: 6, index: 4 });
+    await member.becomeLeader(5);
+    await member.receive({ ...appendAck, term: 6, index: 4 });
     const firstTermCounts = counts();
-    await member.leads(9);
+    await member.becomeLeader(9);
 
     expect([firstTermCounts, counts()]).toEqual([
       [1, 0],
@@ -218,25 +220,25 @@ describe('leadership', () => {
   });
 
   it('accepts v3 commands only after applying what members published in earlier terms', async () => {
-    const member = new LoneMember({ v3: new Counter() });
+    const member = new MemberHarness({ v3: new Counter() });
     const { backend } = member.server;
-    const writeV3 = () => peek(backend.writeV3(add(1)));
-    await member.leads();
+    const writeV3 = () => peek(backend.writeV3(addCommand(1)));
+    await member.becomeLeader();
     const beforeApply = await writeV3();
-    await member.hears({ ...appendAck, term: 6, index: 4 });
+    await member.receive({ ...appendAck, term: 6, index: 4 });
 
     expect(beforeApply).toMatchObject({ ok: false, failure: 'E_V3_MEMBERS' });
     expect(await writeV3()).toBe('open');
   });
 
   it('rejects v3 commands while a v2-only peer is connected', async () => {
-    const member = new LoneMember({ v3: new Counter() });
-    const writeV3 = () => peek(member.server.backend.writeV3(add(1)));
-    await member.leads();
-    await member.hears({ ...appendAck, term: 6, index: 4 });
-    await member.up('b2', entryLevel.v2);
+    const member = new MemberHarness({ v3: new Counter() });
+    const writeV3 = () => peek(member.server.backend.writeV3(addCommand(1)));
+    await member.becomeLeader();
+    await member.receive({ ...appendAck, term: 6, index: 4 });
+    await member.connectPeer('b2', entryLevel.v2);
     const whileConnected = await writeV3();
-    await member.down('b2');
+    await member.disconnectPeer('b2');
 
     expect(whileConnected).toMatchObject({
       ok: false,
@@ -246,33 +248,35 @@ describe('leadership', () => {
   });
 
   it('rejects v3 commands if the leader itself supports only v2', async () => {
-    const member = new LoneMember();
-    await member.leads();
-    await member.up('b2', entryLevel.learners);
-    await member.up('c3', entryLevel.learners);
+    const member = new MemberHarness();
+    await member.becomeLeader();
+    await member.connectPeer('b2', entryLevel.learners);
+    await member.connectPeer('c3', entryLevel.learners);
 
-    const outcome = await peek(member.server.backend.writeV3(add(1)));
+    const outcome = await peek(member.server.backend.writeV3(addCommand(1)));
 
     expect(outcome).toMatchObject({ ok: false, message: expect.stringContaining('a1') as string });
   });
 
   it('appends the proposals batched during a slow write before a transfer', async () => {
-    const member = new LoneMember();
-    await member.leads();
-    await member.hears({ ...appendAck, term: 6, index: 4 });
+    const member = new MemberHarness();
+    await member.becomeLeader();
+    await member.receive({ ...appendAck, term: 6, index: 4 });
     member.storage.hold();
-    void member.server.backend.write(set('first'));
-    await turns();
-    void member.server.backend.write(set('second'));
-    await turns();
+    void member.server.backend.write(setCommand('first'));
+    await runEventLoop();
+    void member.server.backend.write(setCommand('second'));
+    await runEventLoop();
     const before = member
-      .take('append')
+      .takeSent('append')
       .flatMap(({ entries }) => entries.map(({ index }) => index));
 
     void member.server.handOver(100);
-    await turns();
+    await runEventLoop();
 
-    const after = member.take('append').flatMap(({ entries }) => entries.map(({ index }) => index));
+    const after = member
+      .takeSent('append')
+      .flatMap(({ entries }) => entries.map(({ index }) => index));
     expect(before).toContain(7);
     expect(after).toEqual([8]);
   });
@@ -281,28 +285,29 @@ describe('leadership', () => {
     ['quick', 'b2'],
     ['etcd', 'c3'],
   ] as const)('is transferred in %s mode to %s', async (failover, target) => {
-    const member = new LoneMember({ failover });
-    await member.up('c3');
+    const member = new MemberHarness({ failover });
+    await member.connectPeer('c3');
     await member.clock.advance(10);
-    await member.leads();
-    await member.hears({ ...appendAck, term: 6, index: 4 });
+    await member.becomeLeader();
+    await member.receive({ ...appendAck, term: 6, index: 4 });
     // The leader's first entry is followed by the cluster version and its published name.
-    for (const from of ['b2', 'c3']) await member.hears({ ...appendAck, term: 6, index: 6, from });
-    member.take('timeoutNow');
+    for (const from of ['b2', 'c3'])
+      await member.receive({ ...appendAck, term: 6, index: 6, from });
+    member.takeSent('timeoutNow');
 
     void member.server.handOver(100);
-    await turns();
+    await runEventLoop();
 
-    expect(member.take('timeoutNow').map(({ to }) => to)).toEqual([target]);
+    expect(member.takeSent('timeoutNow').map(({ to }) => to)).toEqual([target]);
   });
 });
 
 describe('a starting member', () => {
   it('becomes leader and publishes immediately if it is the only member', async () => {
-    const cluster = cluster(['a1']);
+    const cluster = startCluster(['a1']);
     const { server } = cluster.member('a1');
     const before = server.backend.isPublished;
-    await turns();
+    await runEventLoop();
 
     expect([before, server.backend.isPublished]).toEqual([false, true]);
     expect([server.backend.raft.leaderId, cluster.clock.now()]).toEqual(['a1', 0]);
@@ -310,34 +315,34 @@ describe('a starting member', () => {
   });
 
   it('proposes only its own attributes once it knows a leader', async () => {
-    const entries = [...firstMembers, { ...setEntry(4, 'key', 'x'), term: 5 }];
-    const member = new LoneMember({}, entries, 4);
-    await member.follows();
+    const entries = [...bootstrapEntries, { ...setEntry(4, 'key', 'x'), term: 5 }];
+    const member = new MemberHarness({}, entries, 4);
+    await member.becomeFollower();
 
-    const proposed = member.take('propose').flatMap(({ commands }) => commands.map(String));
+    const proposed = member.takeSent('propose').flatMap(({ commands }) => commands.map(String));
 
     expect(proposed).toEqual([expect.stringContaining('name-a1')]);
   });
 
   it('campaigns early only once, not at every tick', async () => {
-    const member = new LoneMember();
-    await member.up('b2');
-    const initialRequests = member.take('voteRequest').length;
+    const member = new MemberHarness();
+    await member.connectPeer('b2');
+    const initialRequests = member.takeSent('voteRequest').length;
     for (let tick = 0; tick < 5; tick += 1) {
       await member.clock.advance(100);
-      await turns(2);
+      await runEventLoop(2);
     }
 
     expect(initialRequests).toBeGreaterThan(0);
-    expect(member.take('voteRequest')).toEqual([]);
+    expect(member.takeSent('voteRequest')).toEqual([]);
   });
 
   it('does not campaign if it is already stopping', async () => {
-    const member = new LoneMember();
+    const member = new MemberHarness();
     await member.server.handOver(100);
-    await member.up('b2');
+    await member.connectPeer('b2');
 
-    expect(member.take('voteRequest')).toEqual([]);
+    expect(member.takeSent('voteRequest')).toEqual([]);
   });
 
   it.each([
@@ -346,20 +351,20 @@ describe('a starting member', () => {
   ])(
     'recovered from %s snapshot of %i bytes takes %i new snapshots after a few small entries',
     async (_, bytes, expectedSnapshots) => {
-      const source = new Applier(nobody);
-      for (const entry of firstMembers) source.apply(entry);
-      const snapshot = { meta: source.snapshotMeta, chunks: snapshotOf(source), bytes };
+      const source = new Applier(noopListener);
+      for (const entry of bootstrapEntries) source.apply(entry);
+      const snapshot = { meta: source.snapshotMeta, chunks: takeSnapshot(source), bytes };
       const identity = { clusterId: 'c1', memberId: 'a1' };
       const hardState = { term: 1, vote: undefined, commit: 3 };
       const recovered = { identity, hardState, snapshot, entries: [] };
-      const member = new LoneMember({ recovered, snapshotCount: 2 });
-      await member.follows();
-      await member.gets(
+      const member = new MemberHarness({ recovered, snapshotCount: 2 });
+      await member.becomeFollower();
+      await member.receiveEntries(
         [4, 5].map((index) => setEntry(index, 'key', 'x')),
         5,
       );
       const afterTwoEntries = member.storage.committed.length;
-      await member.gets([setEntry(6, 'key', 'x')], 6);
+      await member.receiveEntries([setEntry(6, 'key', 'x')], 6);
 
       expect([afterTwoEntries, member.storage.committed.length]).toEqual([0, expectedSnapshots]);
     },
@@ -368,37 +373,38 @@ describe('a starting member', () => {
 
 describe('a snapshot from the leader', () => {
   /** The snapshot contains the bootstrap members except for c3, and v3 data. */
-  async function installLeaderSnapshot(member: LoneMember): Promise<void> {
-    const source = new Applier(nobody, { v3: new Counter() });
-    for (const entry of [...firstMembers, ofV3(4), removal(5, 'c3')]) source.apply(entry);
+  async function installLeaderSnapshot(member: MemberHarness): Promise<void> {
+    const source = new Applier(noopListener, { v3: new Counter() });
+    for (const entry of [...bootstrapEntries, counterEntry(4), removalEntry(5, 'c3')])
+      source.apply(entry);
     const meta = source.snapshotMeta;
     const writer = await member.storage.createSnapshot(meta);
-    for (const chunk of snapshotOf(source)) await writer.write(chunk);
+    for (const chunk of takeSnapshot(source)) await writer.write(chunk);
     await writer.finish();
     member.server.onSnapshot('b2', { kind: 'snapshot', from: 'b2', to: 'a1', term: 5, meta });
-    await turns();
+    await runEventLoop();
   }
 
   it('updates the peers, the removed members and the required entry level', async () => {
-    const member = new LoneMember({ v3: new Counter() });
-    await member.follows();
+    const member = new MemberHarness({ v3: new Counter() });
+    await member.becomeFollower();
     await installLeaderSnapshot(member);
 
-    expect(member.peers.at(-1)?.map(({ id }) => id)).toEqual(['b2']);
+    expect(member.peerLists.at(-1)?.map(({ id }) => id)).toEqual(['b2']);
     expect([member.removed, member.levels]).toEqual([['c3'], [entryLevel.v3]]);
   });
 
   it('makes the outcome of a sent write unknown if the member is then removed', async () => {
-    const member = new LoneMember({ v3: new Counter() });
-    await member.follows();
-    const pending = member.server.backend.write(set('key'));
+    const member = new MemberHarness({ v3: new Counter() });
+    await member.becomeFollower();
+    const pending = member.server.backend.write(setCommand('key'));
     await installLeaderSnapshot(member);
-    await member.hears({
+    await member.receive({
       kind: 'append',
       term: 5,
       prevIndex: 5,
       prevTerm: 1,
-      entries: [{ ...removal(6, 'a1'), term: 5 }],
+      entries: [{ ...removalEntry(6, 'a1'), term: 5 }],
       commit: 6,
     });
 
@@ -407,10 +413,10 @@ describe('a snapshot from the leader', () => {
   });
 
   it('releases a deferred rejection of a membership change', async () => {
-    const member = new LoneMember({ v3: new Counter(), strictReconfigCheck: false });
-    await member.follows();
+    const member = new MemberHarness({ v3: new Counter(), strictReconfigCheck: false });
+    await member.becomeFollower();
     const pending = member.server.backend.removeMember('c3');
-    await turns();
+    await runEventLoop();
     const error = { code: 'removed', message: '{"kind":"removed"}' };
     member.server.onHostMessage('b2', { kind: 'changeAnswer', requestId: 1, error });
     const before = await peek(pending);
@@ -425,11 +431,11 @@ describe('a snapshot from the leader', () => {
 
 describe('a disk failure reported in the background', () => {
   it('stops the member, which reports it once and no longer votes', async () => {
-    const member = new LoneMember();
+    const member = new MemberHarness();
     const error = new Error('EIO');
     member.storage.reportFailure(error);
     member.storage.reportFailure(new Error('again'));
-    await member.hears({
+    await member.receive({
       kind: 'voteRequest',
       term: 9,
       preVote: false,
@@ -439,11 +445,11 @@ describe('a disk failure reported in the background', () => {
     });
 
     expect(member.fatal).toEqual([error]);
-    expect(member.take('voteReply')).toEqual([]);
+    expect(member.takeSent('voteReply')).toEqual([]);
   });
 
   it('is ignored after the member has closed', async () => {
-    const member = new LoneMember();
+    const member = new MemberHarness();
     await member.server.close();
 
     member.storage.reportFailure(new Error('EIO'));
@@ -453,11 +459,11 @@ describe('a disk failure reported in the background', () => {
 });
 
 it('close() waits for a snapshot that is being written', async () => {
-  const member = new LoneMember({ snapshotCount: 3 });
+  const member = new MemberHarness({ snapshotCount: 3 });
   let resume = (): void => undefined;
   member.storage.beforeSnapshot = () => new Promise((resolve) => (resume = resolve));
-  await member.follows();
-  await member.gets([setEntry(4, 'key', 'x')], 4);
+  await member.becomeFollower();
+  await member.receiveEntries([setEntry(4, 'key', 'x')], 4);
 
   const closed = member.server.close().then(() => 'closed');
   const whileWriting = await peek(closed);

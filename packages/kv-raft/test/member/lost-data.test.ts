@@ -3,7 +3,7 @@
 import { expect, it } from 'vitest';
 import { memberEntry } from '../support/entries.js';
 import { MemoryStorage } from '../support/memory-storage.js';
-import { cluster, namesPublished } from '../support/test-cluster.js';
+import { startCluster, waitForPublishedNames } from '../support/test-cluster.js';
 
 const ids = ['a1', 'b2', 'c3'];
 const bootstrapEntries = ids.map((id, i) => memberEntry(i + 1, id));
@@ -17,8 +17,8 @@ it.each([
   ],
   ['an empty log, like a joining member', [], { term: 0, vote: undefined, commit: 0 }],
 ])('stops a known member that restarts with %s', async (_label, entries, hardState) => {
-  const cluster = cluster(ids);
-  await namesPublished(cluster, await cluster.leader());
+  const cluster = startCluster(ids);
+  await waitForPublishedNames(cluster, await cluster.leader());
   await cluster.kill('c3');
 
   const wiped = cluster.start(
@@ -26,34 +26,34 @@ it.each([
     new MemoryStorage({ clusterId: 'c1', memberId: 'c3' }, entries, hardState),
   );
 
-  const error = await cluster.until('a fatal error', () => wiped.fatal[0]);
+  const error = await cluster.until('a fatal error', () => wiped.fatalErrors[0]);
   expect(error).toMatchObject({ code: 'E_BOOTSTRAPPED_BEFORE' });
 });
 
 it("detects lost data through a peer that has not applied the member's publish entry yet", async () => {
-  const cluster = cluster(ids);
+  const cluster = startCluster(ids);
   const [lagging, lost] = await cluster.followers();
   lagging.storage.hold();
   const leader = await cluster.leader();
-  await namesPublished(cluster, leader);
+  await waitForPublishedNames(cluster, leader);
   await cluster.kill(leader.id);
   await cluster.kill(lost.id);
 
   const wiped = cluster.start(lost.id);
 
-  const error = await cluster.until('a fatal error', () => wiped.fatal[0]);
+  const error = await cluster.until('a fatal error', () => wiped.fatalErrors[0]);
   expect(error).toMatchObject({ code: 'E_BOOTSTRAPPED_BEFORE' });
 });
 
 it('keeps running a restarted member that still has its data', async () => {
-  const cluster = cluster(ids);
+  const cluster = startCluster(ids);
   const leader = await cluster.leader();
-  await namesPublished(cluster, leader);
+  await waitForPublishedNames(cluster, leader);
   const [follower] = await cluster.followers();
 
   const restarted = cluster.start(follower.id, await cluster.kill(follower.id));
-  await cluster.outcome(cluster.write(leader, 'k'));
-  await cluster.until('the write', () => cluster.value(restarted, 'k'));
+  await cluster.waitFor(cluster.write(leader, 'k'));
+  await cluster.until('the write', () => cluster.localValue(restarted, 'k'));
 
-  expect(restarted.fatal).toEqual([]);
+  expect(restarted.fatalErrors).toEqual([]);
 });

@@ -5,14 +5,14 @@ import { describe, expect, it } from 'vitest';
 import { Applier } from '../../src/member/applier.js';
 import { runtimeMemberId } from '../../src/member/ids.js';
 import { MemberBackend } from '../../src/member/member-backend.js';
-import type { BackendParts } from '../../src/member/member-backend.js';
+import type { BackendComponents } from '../../src/member/member-backend.js';
 import type { ProposalOutcome } from '../../src/member/backend.js';
 import { RaftStats } from '../../src/member/raft-stats.js';
 import type { ReadOutcome } from '../../src/member/read-barrier.js';
-import { nobody } from '../support/applying.js';
-import { add } from '../support/counter.js';
-import { entry, hard, identity, memberEntry } from '../support/entries.js';
-import { set } from '../support/test-cluster.js';
+import { noopListener } from '../support/applying.js';
+import { addCommand } from '../support/counter.js';
+import { entry, makeHardState, identity, memberEntry } from '../support/entries.js';
+import { setCommand } from '../support/test-cluster.js';
 
 type FixtureOptions = {
   readonly core?: Partial<Status>;
@@ -20,7 +20,7 @@ type FixtureOptions = {
   readonly options?: object;
   readonly outcome?: ProposalOutcome;
   readonly read?: ReadOutcome;
-  readonly diskFull?: boolean;
+  readonly isDiskFull?: boolean;
   readonly members?: readonly string[];
 };
 
@@ -37,7 +37,7 @@ async function createFixture(overrides: FixtureOptions = {}) {
       calls.push([name, ...args]);
       return Promise.resolve(result);
     };
-  const applier = new Applier(nobody);
+  const applier = new Applier(noopListener);
   for (const [i, id] of (overrides.members ?? ['a1', 'b2']).entries()) {
     applier.apply(memberEntry(i + 1, id));
   }
@@ -45,7 +45,7 @@ async function createFixture(overrides: FixtureOptions = {}) {
   const components = {
     options: {
       name: 'one',
-      recovered: { identity, hardState: hard(1, 3), entries: [entry(5, 1)] },
+      recovered: { identity, hardState: makeHardState(1, 3), entries: [entry(5, 1)] },
       clock,
       failover: 'quick',
       quorumRead: 'index',
@@ -63,17 +63,17 @@ async function createFixture(overrides: FixtureOptions = {}) {
     },
     reads: { wait: stub('read', read) },
     v3Reads: { wait: stub('readV3', read) },
-    changes: { ask: stub('change', { ok: true }) },
-    leadership: { changes: 6, leaderSinceWallTime: 9, ...overrides.leadership },
+    changes: { submit: stub('change', { ok: true }) },
+    leadership: { changeCount: 6, leaderSinceWallTime: 9, ...overrides.leadership },
     stats: new RaftStats(clock),
     linkTo: (id: string) => (id === 'b2' ? 5 : 'silent'),
     isPublished: () => true,
-    diskFull: () => overrides.diskFull === true,
+    isDiskFull: () => overrides.isDiskFull === true,
     isRestoring: () => false,
     schedule: () => void calls.push('schedule'),
   };
-  const backend = new MemberBackend(components as unknown as BackendParts);
-  return { clock, asked: calls, applier, backend };
+  const backend = new MemberBackend(components as unknown as BackendComponents);
+  return { clock, calls, applier, backend };
 }
 
 describe('MemberBackend.caughtUp', () => {
@@ -109,7 +109,7 @@ describe('MemberBackend.caughtUp', () => {
   });
 
   it('is true if the recovered log is empty', async () => {
-    const recovered = { identity, hardState: hard(0), entries: [] };
+    const recovered = { identity, hardState: makeHardState(0), entries: [] };
 
     const { backend } = await createFixture({ members: [], options: { recovered } });
 
@@ -131,22 +131,22 @@ describe('MemberBackend requests', () => {
     ],
     ['the failure of a write', timedOut, timedOut, timedOut],
   ] as const)('returns %s', async (_label, outcome, v2Outcome, v3Outcome) => {
-    const { asked: calls, backend } = await createFixture({ outcome });
+    const { calls, backend } = await createFixture({ outcome });
 
-    expect(await backend.write(set('key'))).toEqual(v2Outcome);
-    expect(await backend.writeV3(add(1))).toEqual(v3Outcome);
+    expect(await backend.write(setCommand('key'))).toEqual(v2Outcome);
+    expect(await backend.writeV3(addCommand(1))).toEqual(v3Outcome);
     expect(calls).toEqual([
-      ['propose', set('key')],
+      ['propose', setCommand('key')],
       'schedule',
-      ['propose', { kind: 'v3', ...add(1) }],
+      ['propose', { kind: 'v3', ...addCommand(1) }],
       'schedule',
     ]);
   });
 
   it('rejects writes immediately while the disk is full', async () => {
-    const { asked: calls, backend } = await createFixture({ diskFull: true });
+    const { calls, backend } = await createFixture({ isDiskFull: true });
 
-    const outcomes = [await backend.write(set('key')), await backend.writeV3(add(1))];
+    const outcomes = [await backend.write(setCommand('key')), await backend.writeV3(addCommand(1))];
 
     const diskFull = { ok: false, failure: 'E_DISK_FULL' };
     expect([outcomes, calls]).toEqual([[diskFull, diskFull], []]);
@@ -163,7 +163,7 @@ describe('MemberBackend requests', () => {
   ] as const)(
     'serves read barriers with quorumRead=%s: %o',
     async (quorumRead, read, expectedCalls) => {
-      const { asked: calls, backend } = await createFixture({ options: { quorumRead }, read });
+      const { calls, backend } = await createFixture({ options: { quorumRead }, read });
 
       const outcomes = [await backend.readBarrier(), await backend.readBarrierV3()];
 
@@ -173,7 +173,7 @@ describe('MemberBackend requests', () => {
   );
 
   it('submits membership changes with sorted URLs', async () => {
-    const { clock, asked: calls, backend } = await createFixture();
+    const { clock, calls, backend } = await createFixture();
     const urls = ['http://y:1', 'http://x:1'];
     const peerUrls = [...urls].sort();
 
@@ -199,7 +199,7 @@ describe('MemberBackend requests', () => {
 
 it('moveLeader gives up after one election timeout', async () => {
   const core = { role: 'leader', transferLeadership: () => ({ ok: true }) } as Partial<Status>;
-  const { clock, asked: calls, backend } = await createFixture({ core });
+  const { clock, calls, backend } = await createFixture({ core });
   void backend.moveLeader('b2').then((moved) => calls.push(moved));
 
   await clock.advance(electionTimeoutMs - 1);
@@ -210,7 +210,7 @@ it('moveLeader gives up after one election timeout', async () => {
 
 describe('MemberBackend status', () => {
   it('reports its identity, the leader and the cluster state', async () => {
-    const { applier, asked: calls, backend } = await createFixture();
+    const { applier, calls, backend } = await createFixture();
 
     backend.setLogLevel('debug');
 

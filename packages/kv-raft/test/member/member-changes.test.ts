@@ -1,22 +1,22 @@
 // Tests one member's role in membership changes: forwarding them to the leader, proposing them as
 // leader, and responding to clients.
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
-import type { MembershipChange, Proposed, Refusal, Role } from '@corral/raft';
+import type { MembershipChange, AcceptedProposal, Rejection, Role } from '@corral/raft';
 import { describe, expect, it } from 'vitest';
 import { entryLevel } from '../../src/disk/entry-level.js';
 import { encodeRequest } from '../../src/disk/request-codec.js';
 import { Applier } from '../../src/member/applier.js';
-import type { MemberOutcome, MemberRefusal } from '../../src/member/backend.js';
+import type { MemberOutcome, MemberRejection } from '../../src/member/backend.js';
 import type { ChangeKind } from '../../src/member/change-rules.js';
 import { MemberChanges } from '../../src/member/member-changes.js';
 import type { ChangeRequest } from '../../src/member/member-changes.js';
 import { encodeChangeContext, publishCommand } from '../../src/member/members.js';
-import { nobody } from '../support/applying.js';
-import { turns } from '../support/test-cluster.js';
+import { noopListener } from '../support/applying.js';
+import { runEventLoop } from '../support/test-cluster.js';
 
 const url = (id: string): string => `http://${id}:2380`;
-const idExists: MemberRefusal = { kind: 'id-exists' };
-const timedOut: MemberRefusal = { kind: 'failed', failure: 'E_RAFT_TIMEOUT' };
+const idExists: MemberRejection = { kind: 'id-exists' };
+const timedOut: MemberRejection = { kind: 'failed', failure: 'E_RAFT_TIMEOUT' };
 
 /** A cluster of a1 (the local member), b2 and optionally the learner l3. All have started. */
 class Fixture {
@@ -25,23 +25,23 @@ class Fixture {
   readonly sent: string[] = [];
   readonly proposed: MembershipChange[] = [];
   readonly connected = new Set<string>();
-  readonly held: Record<string, number> = {};
-  turnsAsked = 0;
+  readonly uptimesMs: Record<string, number> = {};
+  scheduleCalls = 0;
   /** The learner's match index. The leader's log has ten entries. */
   match = 10;
   reachable = true;
-  leaderKnowsLearners = true;
-  tooEarly: string | undefined;
+  leaderSupportsLearners = true;
+  gateRejection: string | undefined;
   readonly applier = new Applier({
-    ...nobody,
-    onMembership: (change) => this.changes.applied(change),
+    ...noopListener,
+    onMembership: (change) => this.changes.onApplied(change),
   });
   readonly core = {
     role: 'leader' as Role,
     leader: 'a1' as string | undefined,
     voters: new Set(['a1', 'b2']),
     learners: new Set<string>(),
-    refuses: undefined as Refusal['reason'] | undefined,
+    rejectReason: undefined as Rejection['reason'] | undefined,
     status: () => ({
       lastIndex: 10,
       progress: new Map([
@@ -51,8 +51,8 @@ class Fixture {
         ],
       ] as const),
     }),
-    proposeMembership: (change: MembershipChange): Proposed | Refusal => {
-      const { refuses: reason } = this.core;
+    proposeMembership: (change: MembershipChange): AcceptedProposal | Rejection => {
+      const { rejectReason: reason } = this.core;
       if (reason !== undefined) return { ok: false, reason, leader: undefined };
       this.proposed.push(change);
       return { ok: true, index: 1, term: 1 };
@@ -73,18 +73,19 @@ class Fixture {
       strict,
       learnersMax,
       gate: {
-        whyNot: (level) => (level === entryLevel.learners ? this.tooEarly : undefined),
-        serves: (_id, level) => level !== entryLevel.learners || this.leaderKnowsLearners,
-        refusalOf: (id, level) => `${id} is below ${level}`,
+        checkClusterSupport: (level) =>
+          level === entryLevel.learners ? this.gateRejection : undefined,
+        supports: (_id, level) => level !== entryLevel.learners || this.leaderSupportsLearners,
+        formatRejection: (id, level) => `${id} is below ${level}`,
       },
       takeSequence: () => (this.#sequence += 1),
-      schedule: () => (this.turnsAsked += 1),
+      schedule: () => (this.scheduleCalls += 1),
       sendToLeader: (leader, { kind, id }) => {
         this.sent.push(`${leader}: ${kind} ${id}`);
         return this.reachable;
       },
       connected: (id) => this.connected.has(id),
-      heldMs: (id) => this.held[id],
+      uptimeMs: (id) => this.uptimesMs[id],
     });
     for (const id of ['a1', 'b2']) this.#join('add', id);
     if (!learner) return;
@@ -97,9 +98,9 @@ class Fixture {
   }
 
   /** Submits a change. Its outcome is later pushed to the returned array. */
-  ask(kind: ChangeKind, id: string, peerUrls = [url(id)]): MemberOutcome[] {
+  submit(kind: ChangeKind, id: string, peerUrls = [url(id)]): MemberOutcome[] {
     const outcomes: MemberOutcome[] = [];
-    void this.changes.ask({ kind, id, peerUrls }).then((outcome) => outcomes.push(outcome));
+    void this.changes.submit({ kind, id, peerUrls }).then((outcome) => outcomes.push(outcome));
     return outcomes;
   }
 
@@ -109,11 +110,11 @@ class Fixture {
   }
 
   /** Flushes, applies the proposed changes, and returns them as text. */
-  async turn(): Promise<string[]> {
+  async flushAndApply(): Promise<string[]> {
     this.changes.flush();
     const changes = this.proposed.splice(0);
     for (const change of changes) this.#apply(change);
-    await turns(1);
+    await runEventLoop(1);
     return changes.map(({ kind, node }) => `${kind} ${node}`);
   }
 
@@ -125,19 +126,14 @@ class Fixture {
   #join(kind: 'add' | 'addLearner', id: string): void {
     this.apply(kind, id);
     const capabilities = { level: 3, version: '3.6.0' };
-    const command = publishCommand({
-      id,
-      name: `name-${id}`,
-      clientUrls: [],
-      understands: capabilities,
-    });
+    const command = publishCommand({ id, name: `name-${id}`, clientUrls: [], capabilities });
     const index = this.applier.appliedIndex + 1;
     const data = encodeRequest({ session: 1, sequence: index, low: 1 }, command);
     this.applier.apply({ index, term: 1, kind: 'command', data, change: undefined });
   }
 }
 
-const rejectedOutcomes = (rejection: MemberRefusal): MemberOutcome[] => [
+const rejectedOutcomes = (rejection: MemberRejection): MemberOutcome[] => [
   { ok: false, refusal: rejection },
 ];
 const addRequest = (sequence: number, id = 'd4'): ChangeRequest => ({
@@ -157,11 +153,11 @@ describe('MemberChanges on the leader', () => {
     ['promote', 'l3', 'add l3', { name: 'name-l3' }],
   ] as const)('proposes %s of %s as the entry "%s"', async (kind, id, entry, member) => {
     const fixture = new Fixture({ learner: kind === 'promote' });
-    const outcomes = fixture.ask(kind, id, ['http://new']);
-    const scheduleCalls = fixture.turnsAsked;
+    const outcomes = fixture.submit(kind, id, ['http://new']);
+    const scheduleCalls = fixture.scheduleCalls;
     fixture.changes.flush();
 
-    expect(await fixture.turn()).toEqual([entry]);
+    expect(await fixture.flushAndApply()).toEqual([entry]);
     expect(scheduleCalls).toBe(1);
     expect(outcomes).toMatchObject([{ ok: true, member: { id, ...member } }]);
     const isLearner = kind === 'addLearner' ? true : undefined;
@@ -170,59 +166,59 @@ describe('MemberChanges on the leader', () => {
 
   it('queues changes until the core accepts them, and ignores duplicates', async () => {
     const fixture = new Fixture();
-    const rejections: MemberRefusal[] = [];
-    const reject = (rejection: MemberRefusal): void => void rejections.push(rejection);
-    fixture.core.refuses = 'change-pending';
-    fixture.changes.take(addRequest(1), reject);
-    fixture.changes.take(addRequest(1), reject);
-    fixture.changes.take(addRequest(2, 'e5'), reject);
-    fixture.changes.take({ ...addRequest(1, 'f6'), session: 10 }, reject);
-    const whilePending = await fixture.turn();
-    fixture.core.refuses = undefined;
+    const rejections: MemberRejection[] = [];
+    const reject = (rejection: MemberRejection): void => void rejections.push(rejection);
+    fixture.core.rejectReason = 'change-pending';
+    fixture.changes.enqueue(addRequest(1), reject);
+    fixture.changes.enqueue(addRequest(1), reject);
+    fixture.changes.enqueue(addRequest(2, 'e5'), reject);
+    fixture.changes.enqueue({ ...addRequest(1, 'f6'), session: 10 }, reject);
+    const whilePending = await fixture.flushAndApply();
+    fixture.core.rejectReason = undefined;
 
     expect(whilePending).toEqual([]);
-    expect(await fixture.turn()).toEqual(['update d4', 'update e5', 'update f6']);
-    expect(await fixture.turn()).toEqual([]);
+    expect(await fixture.flushAndApply()).toEqual(['update d4', 'update e5', 'update f6']);
+    expect(await fixture.flushAndApply()).toEqual([]);
     expect(rejections).toEqual([]);
   });
 
   it('queues at most 64 changes, and schedules an iteration when a change is applied', () => {
     const fixture = new Fixture();
-    const rejections: MemberRefusal[] = [];
+    const rejections: MemberRejection[] = [];
     for (let i = 1; i <= 65; i += 1)
-      fixture.changes.take(addRequest(i), (rejection) => rejections.push(rejection));
-    const before = fixture.turnsAsked;
+      fixture.changes.enqueue(addRequest(i), (rejection) => rejections.push(rejection));
+    const before = fixture.scheduleCalls;
     fixture.apply('add', 'd4');
 
     expect(rejections).toEqual([{ kind: 'failed', failure: 'E_RAFT_TOO_MANY_REQUESTS' }]);
-    expect([before, fixture.turnsAsked]).toEqual([64, 65]);
+    expect([before, fixture.scheduleCalls]).toEqual([64, 65]);
   });
 
   it.each(['flush', 'resend'] as const)(
     'drops queued changes on %s after losing leadership',
     async (method) => {
       const fixture = new Fixture();
-      fixture.core.refuses = 'change-pending';
-      fixture.changes.take(addRequest(1), () => undefined);
-      await fixture.turn();
-      fixture.core.refuses = undefined;
+      fixture.core.rejectReason = 'change-pending';
+      fixture.changes.enqueue(addRequest(1), () => undefined);
+      await fixture.flushAndApply();
+      fixture.core.rejectReason = undefined;
       if (method === 'flush') fixture.follow('b2');
       fixture.changes[method]();
       fixture.core.role = 'leader';
 
-      expect(await fixture.turn()).toEqual([]);
+      expect(await fixture.flushAndApply()).toEqual([]);
     },
   );
 
   it('rejects changes that the membership, the feature gate or the core does not allow', async () => {
     const fixture = new Fixture();
-    const duplicate = fixture.ask('add', 'b2');
-    fixture.tooEarly = 'not yet';
-    const unsupported = fixture.ask('addLearner', 'd4');
-    await fixture.turn();
-    fixture.core.refuses = 'last-voter';
-    const lastVoterRemoval = fixture.ask('remove', 'b2');
-    await fixture.turn();
+    const duplicate = fixture.submit('add', 'b2');
+    fixture.gateRejection = 'not yet';
+    const unsupported = fixture.submit('addLearner', 'd4');
+    await fixture.flushAndApply();
+    fixture.core.rejectReason = 'last-voter';
+    const lastVoterRemoval = fixture.submit('remove', 'b2');
+    await fixture.flushAndApply();
 
     expect(duplicate).toEqual(rejectedOutcomes(idExists));
     const message = 'not yet';
@@ -235,25 +231,25 @@ describe('MemberChanges on the leader', () => {
 
   it.each([1, 2])('accepts a second learner only within learnersMax=%i', async (learnersMax) => {
     const fixture = new Fixture({ learner: true, learnersMax });
-    fixture.ask('addLearner', 'd4');
+    fixture.submit('addLearner', 'd4');
 
-    expect(await fixture.turn()).toEqual(learnersMax === 1 ? [] : ['addLearner d4']);
+    expect(await fixture.flushAndApply()).toEqual(learnersMax === 1 ? [] : ['addLearner d4']);
   });
 
   it('makes an announced member a voter once it connects', async () => {
     const fixture = new Fixture({ learner: true });
     fixture.connected.add('b2').add('l3');
     fixture.apply('update', 'd4');
-    const before = await fixture.turn();
+    const before = await fixture.flushAndApply();
     fixture.connected.add('d4');
-    fixture.core.refuses = 'change-pending';
-    before.push(...(await fixture.turn()));
+    fixture.core.rejectReason = 'change-pending';
+    before.push(...(await fixture.flushAndApply()));
     before.push(...fixture.log.lines.map(({ message }) => message));
-    fixture.core.refuses = undefined;
-    const after = await fixture.turn();
+    fixture.core.rejectReason = undefined;
+    const after = await fixture.flushAndApply();
     fixture.core.voters.add('d4');
 
-    expect([before, after, await fixture.turn()]).toEqual([[], ['add d4'], []]);
+    expect([before, after, await fixture.flushAndApply()]).toEqual([[], ['add d4'], []]);
     expect(fixture.log.lines.map(({ message }) => message)).toEqual([
       'a new member is connected and now counts toward the quorum',
     ]);
@@ -265,9 +261,9 @@ describe('MemberChanges on the leader', () => {
       const fixture = new Fixture({ strict });
       fixture.apply('add', 'c3');
       const rejections: string[] = [];
-      fixture.changes.take(addRequest(1), ({ kind }) => rejections.push(kind));
+      fixture.changes.enqueue(addRequest(1), ({ kind }) => rejections.push(kind));
 
-      expect(await fixture.turn()).toEqual(strict ? [] : ['update d4']);
+      expect(await fixture.flushAndApply()).toEqual(strict ? [] : ['update d4']);
       expect(rejections).toEqual(strict ? ['unsafe'] : []);
     },
   );
@@ -275,9 +271,9 @@ describe('MemberChanges on the leader', () => {
   it('does not promote a lagging learner', async () => {
     const fixture = new Fixture({ learner: true });
     fixture.match = 8;
-    const outcomes = fixture.ask('promote', 'l3');
+    const outcomes = fixture.submit('promote', 'l3');
 
-    expect(await fixture.turn()).toEqual([]);
+    expect(await fixture.flushAndApply()).toEqual([]);
     expect(outcomes).toEqual(rejectedOutcomes({ kind: 'learner', problem: 'not-ready' }));
   });
 });
@@ -286,17 +282,17 @@ describe('MemberChanges on a follower', () => {
   it('sends a change once the leader is reachable, and again only after resend()', async () => {
     const fixture = new Fixture();
     fixture.follow(undefined);
-    fixture.ask('add', 'd4');
-    await fixture.turn();
+    fixture.submit('add', 'd4');
+    await fixture.flushAndApply();
     fixture.follow('b2');
     fixture.reachable = false;
-    await fixture.turn();
+    await fixture.flushAndApply();
     fixture.reachable = true;
-    await fixture.turn();
-    await fixture.turn();
+    await fixture.flushAndApply();
+    await fixture.flushAndApply();
     const firstSends = fixture.sent.splice(0);
     fixture.changes.resend();
-    await fixture.turn();
+    await fixture.flushAndApply();
 
     expect(firstSends).toEqual(['b2: add d4', 'b2: add d4']);
     expect(fixture.sent).toEqual(['b2: add d4']);
@@ -305,10 +301,10 @@ describe('MemberChanges on a follower', () => {
   it('rejects learner changes if the leader does not support them', async () => {
     const fixture = new Fixture({ learner: true });
     fixture.follow('b2');
-    fixture.leaderKnowsLearners = false;
-    const outcomes = [fixture.ask('addLearner', 'd4'), fixture.ask('promote', 'l3')];
-    fixture.ask('add', 'd4');
-    await fixture.turn();
+    fixture.leaderSupportsLearners = false;
+    const outcomes = [fixture.submit('addLearner', 'd4'), fixture.submit('promote', 'l3')];
+    fixture.submit('add', 'd4');
+    await fixture.flushAndApply();
 
     const unsupported = {
       kind: 'failed',
@@ -322,14 +318,14 @@ describe('MemberChanges on a follower', () => {
   it('does not resend changes that have finished', async () => {
     const fixture = new Fixture();
     fixture.follow('b2');
-    for (const id of ['d4', 'e5', 'f6', 'g7']) fixture.ask('add', id);
-    await fixture.turn();
+    for (const id of ['d4', 'e5', 'f6', 'g7']) fixture.submit('add', id);
+    await fixture.flushAndApply();
     fixture.apply('update', 'd4', 1);
-    fixture.changes.refused(3, idExists);
-    fixture.changes.refused(99, idExists);
+    fixture.changes.onRejected(3, idExists);
+    fixture.changes.onRejected(99, idExists);
     fixture.sent.length = 0;
     fixture.changes.resend();
-    await fixture.turn();
+    await fixture.flushAndApply();
 
     expect(fixture.sent).toEqual(['b2: add e5', 'b2: add g7']);
   });
@@ -337,46 +333,46 @@ describe('MemberChanges on a follower', () => {
   it('rejects a change to a removed member locally', async () => {
     const fixture = new Fixture();
     fixture.apply('remove', 'b2');
-    const outcomes = fixture.ask('update', 'b2');
-    await turns(1);
+    const outcomes = fixture.submit('update', 'b2');
+    await runEventLoop(1);
 
     expect(outcomes).toEqual(rejectedOutcomes({ kind: 'removed' }));
-    expect(fixture.turnsAsked).toBe(0);
+    expect(fixture.scheduleCalls).toBe(0);
   });
 
   it('rejects a change in strict mode if too few members are connected or started', async () => {
     const fixture = new Fixture({ strict: true });
-    const whileDisconnected = fixture.ask('add', 'd4');
+    const whileDisconnected = fixture.submit('add', 'd4');
     fixture.apply('add', 'c3');
-    const afterUnstartedMember = fixture.ask('add', 'd4');
-    await turns(1);
+    const afterUnstartedMember = fixture.submit('add', 'd4');
+    await runEventLoop(1);
 
     expect(whileDisconnected).toMatchObject([{ ok: false, refusal: { kind: 'unhealthy' } }]);
     expect(afterUnstartedMember).toMatchObject([{ ok: false, refusal: { kind: 'unsafe' } }]);
-    Object.assign(fixture.held, { b2: 9_000, c3: 9_000 });
-    fixture.ask('add', 'd4');
-    expect(fixture.turnsAsked, 'the leader may know that they have started').toBe(1);
+    Object.assign(fixture.uptimesMs, { b2: 9_000, c3: 9_000 });
+    fixture.submit('add', 'd4');
+    expect(fixture.scheduleCalls, 'the leader may know that they have started').toBe(1);
   });
 });
 
 describe('a rejection from the leader', () => {
   async function submitAndReject(
     [kind, id]: readonly [ChangeKind, string],
-    rejection: MemberRefusal,
+    rejection: MemberRejection,
     isResent = false,
   ) {
     const fixture = new Fixture({ learner: true });
     fixture.follow('b2');
-    const outcomes = fixture.ask(kind, id);
-    await fixture.turn();
+    const outcomes = fixture.submit(kind, id);
+    await fixture.flushAndApply();
     if (isResent) fixture.changes.resend();
-    await fixture.turn();
-    fixture.changes.refused(1, rejection);
-    await turns(1);
-    return { setup: fixture, outcomes, early: [...outcomes] };
+    await fixture.flushAndApply();
+    fixture.changes.onRejected(1, rejection);
+    await runEventLoop(1);
+    return { fixture, outcomes, immediateOutcomes: [...outcomes] };
   }
 
-  it.each<readonly [ChangeKind, string, MemberRefusal, boolean]>([
+  it.each<readonly [ChangeKind, string, MemberRejection, boolean]>([
     ['add', 'd4', { kind: 'unsafe', reason: 'x' }, true],
     ['add', 'd4', idExists, false],
     ['add', 'b2', idExists, true],
@@ -392,7 +388,7 @@ describe('a rejection from the leader', () => {
     },
   );
 
-  it.each<readonly [ChangeKind, string, MemberRefusal, MembershipChange['kind']]>([
+  it.each<readonly [ChangeKind, string, MemberRejection, MembershipChange['kind']]>([
     ['update', 'b2', { kind: 'removed' }, 'remove'],
     ['promote', 'l3', { kind: 'learner', problem: 'votes-already' }, 'add'],
     ['add', 'd4', idExists, 'update'],
@@ -400,16 +396,16 @@ describe('a rejection from the leader', () => {
   ])(
     'is deferred for %s of %s (%o) until its cause is applied locally',
     async (kind, id, rejection, changeKind) => {
-      const {
-        setup: fixture,
-        outcomes,
-        early: immediateOutcomes,
-      } = await submitAndReject([kind, id], rejection, true);
+      const { fixture, outcomes, immediateOutcomes } = await submitAndReject(
+        [kind, id],
+        rejection,
+        true,
+      );
       fixture.apply('update', 'a1');
-      await turns(1);
+      await runEventLoop(1);
       immediateOutcomes.push(...outcomes);
       fixture.apply(changeKind, id);
-      await turns(1);
+      await runEventLoop(1);
 
       expect(immediateOutcomes).toEqual([]);
       expect(outcomes).toEqual(rejectedOutcomes(rejection));
@@ -417,36 +413,32 @@ describe('a rejection from the leader', () => {
   );
 
   it('is also released by a snapshot that contains its cause', async () => {
-    const { setup: fixture, outcomes } = await submitAndReject(['update', 'b2'], {
-      kind: 'removed',
-    });
+    const { fixture, outcomes } = await submitAndReject(['update', 'b2'], { kind: 'removed' });
     const { members } = fixture.applier;
     members.applyChange({
       kind: 'remove',
       node: 'b2',
       context: encodeChangeContext({ peerUrls: [], session: 0, sequence: 0 }),
     });
-    fixture.changes.restored();
-    await turns(1);
+    fixture.changes.onRestored();
+    await runEventLoop(1);
 
     expect(outcomes).toEqual(rejectedOutcomes({ kind: 'removed' }));
   });
 
   it('is ignored for a resent change whose first copy is applied', async () => {
-    const { setup: fixture, outcomes } = await submitAndReject(['add', 'd4'], idExists, true);
+    const { fixture, outcomes } = await submitAndReject(['add', 'd4'], idExists, true);
     fixture.apply('update', 'd4', 1);
-    await turns(1);
+    await runEventLoop(1);
 
     expect(outcomes).toMatchObject([{ ok: true, member: { id: 'd4' } }]);
   });
 
   it('is delivered on timeout if it is still deferred', async () => {
-    const { setup: fixture, outcomes } = await submitAndReject(['update', 'b2'], {
-      kind: 'removed',
-    });
+    const { fixture, outcomes } = await submitAndReject(['update', 'b2'], { kind: 'removed' });
     await fixture.clock.advance(7_000);
     fixture.changes.expire();
-    await turns(1);
+    await runEventLoop(1);
 
     expect(outcomes).toEqual(rejectedOutcomes({ kind: 'removed' }));
   });
@@ -457,14 +449,14 @@ describe('a pending change', () => {
     const fixture = new Fixture();
     fixture.follow('b2');
     await fixture.clock.advance(1_000);
-    const outcomes = fixture.ask('add', 'd4');
+    const outcomes = fixture.submit('add', 'd4');
     await fixture.clock.advance(6_999);
     fixture.changes.expire();
-    await turns(1);
+    await runEventLoop(1);
     const beforeTimeout = [...outcomes];
     await fixture.clock.advance(1);
     fixture.changes.expire();
-    await fixture.turn();
+    await fixture.flushAndApply();
 
     expect(beforeTimeout).toEqual([]);
     expect(outcomes).toEqual(rejectedOutcomes(timedOut));
@@ -473,9 +465,9 @@ describe('a pending change', () => {
 
   it('fails when the member stops', async () => {
     const fixture = new Fixture();
-    const outcomes = [fixture.ask('add', 'd4'), fixture.ask('remove', 'b2')];
+    const outcomes = [fixture.submit('add', 'd4'), fixture.submit('remove', 'b2')];
     fixture.changes.failAll('E_RAFT_STOPPED');
-    await turns(1);
+    await runEventLoop(1);
 
     const stopped = rejectedOutcomes({ kind: 'failed', failure: 'E_RAFT_STOPPED' });
     expect(outcomes).toEqual([stopped, stopped]);
@@ -484,10 +476,10 @@ describe('a pending change', () => {
   it('is not completed by a change from another session with the same sequence number', async () => {
     const fixture = new Fixture();
     fixture.follow('b2');
-    const outcomes = fixture.ask('add', 'd4');
+    const outcomes = fixture.submit('add', 'd4');
     const context = encodeChangeContext({ peerUrls: [url('e5')], session: 4, sequence: 1 });
-    fixture.changes.applied({ kind: 'update', node: 'e5', context });
-    await turns(1);
+    fixture.changes.onApplied({ kind: 'update', node: 'e5', context });
+    await runEventLoop(1);
 
     expect(outcomes).toEqual([]);
   });

@@ -25,12 +25,7 @@ class Fixture {
   publish(id: string, level: number): void {
     const capabilities = { level, version: '3.6.0' };
     this.store.apply(
-      publishCommand({
-        id,
-        name: `name-${id}`,
-        clientUrls: ['http://c'],
-        understands: capabilities,
-      }),
+      publishCommand({ id, name: `name-${id}`, clientUrls: ['http://c'], capabilities }),
     );
     this.members.reload();
   }
@@ -40,7 +35,7 @@ class Fixture {
     return result.ok ? (result.event.node.value ?? 'a directory') : undefined;
   }
 
-  raft(id: string): unknown {
+  raftAttributes(id: string): unknown {
     return JSON.parse(this.read(`${membersPath}/${id}/raftAttributes`) ?? 'null');
   }
 }
@@ -53,14 +48,14 @@ describe('Members', () => {
 
     expect(before).toEqual(['a', '10']);
     expect(fixture.members.list().map(({ id }) => id)).toEqual(['9', 'a', '10']);
-    expect(fixture.raft('9')).toEqual({ peerURLs: ['http://9:2380'] });
+    expect(fixture.raftAttributes('9')).toEqual({ peerURLs: ['http://9:2380'] });
   });
 
   it('keeps the URLs on promotion, and the learner flag on an update', () => {
     const fixture = new Fixture().change('addLearner', 'a1').change('update', 'a1', 'http://moved');
-    const afterUpdate = [fixture.members.get('a1')?.isLearner, fixture.raft('a1')];
+    const afterUpdate = [fixture.members.get('a1')?.isLearner, fixture.raftAttributes('a1')];
     fixture.change('add', 'a1', 'http://old');
-    const afterPromotion = [fixture.members.get('a1')?.isLearner, fixture.raft('a1')];
+    const afterPromotion = [fixture.members.get('a1')?.isLearner, fixture.raftAttributes('a1')];
     fixture.change('update', 'b2');
     const { index } = fixture.store;
     fixture.change('add', 'a1', 'http://old').change('add', 'b2', 'http://old');
@@ -70,7 +65,7 @@ describe('Members', () => {
     expect(fixture.store.index, 'adding an existing member does not write to the store').toBe(
       index,
     );
-    expect([fixture.raft('a1'), fixture.raft('b2')]).toEqual([
+    expect([fixture.raftAttributes('a1'), fixture.raftAttributes('b2')]).toEqual([
       { peerURLs: ['http://moved'] },
       { peerURLs: ['http://b2:2380'] },
     ]);
@@ -83,7 +78,7 @@ describe('Members', () => {
 
     expect(fixture.read(`${membersPath}/a1`)).toBeUndefined();
     expect(fixture.read('/0/removed_members/a1')).toBe('');
-    expect([fixture.members.get('a1'), fixture.members.understands('a1')]).toEqual([
+    expect([fixture.members.get('a1'), fixture.members.capabilitiesOf('a1')]).toEqual([
       undefined,
       undefined,
     ]);
@@ -91,15 +86,15 @@ describe('Members', () => {
 
   it('reads published capabilities, with defaults for a v2-only member', () => {
     const fixture = new Fixture().change('add', 'a1').change('add', 'b2');
-    const before = [fixture.members.understands('a1'), fixture.members.levelOf('a1')];
+    const before = [fixture.members.capabilitiesOf('a1'), fixture.members.levelOf('a1')];
     fixture.publish('a1', 2);
     fixture.publish('b2', 1);
 
     expect(before).toEqual([undefined, 0]);
     expect(fixture.members.get('a1')?.name).toBe('name-a1');
     expect(fixture.members.levelOf('a1')).toBe(2);
-    expect(fixture.members.understands('a1')).toEqual({ level: 2, version: '3.6.0' });
-    expect(fixture.members.understands('b2')).toEqual({ level: 1, version: '2.3.0' });
+    expect(fixture.members.capabilitiesOf('a1')).toEqual({ level: 2, version: '3.6.0' });
+    expect(fixture.members.capabilitiesOf('b2')).toEqual({ level: 1, version: '2.3.0' });
     expect(fixture.read(attributesPath('b2'))).toBe('{"name":"name-b2","clientURLs":["http://c"]}');
   });
 

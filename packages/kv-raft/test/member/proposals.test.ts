@@ -2,23 +2,19 @@ import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { Proposals } from '../../src/member/proposals.js';
 import type { ProposalOutcome } from '../../src/member/backend.js';
-import type { Unanswered } from '../../src/member/proposals.js';
+import type { PendingProposal } from '../../src/member/proposals.js';
 import { MemberMetrics } from '../../src/member/member-metrics.js';
 import { encodeRequest, readRequestId } from '../../src/disk/request-codec.js';
-import { set, turns } from '../support/test-cluster.js';
+import { setCommand, runEventLoop } from '../support/test-cluster.js';
 
 const classifyAsTimeout = () => 'E_RAFT_TIMEOUT' as const;
 
-function createProposals({
-  pendingBytesMax = 1e6,
-  resendMs = 2_000,
-  asEtcd: emulatesEtcd = false,
-} = {}): {
+function createProposals({ pendingBytesMax = 1e6, resendMs = 2_000, emulatesEtcd = false } = {}): {
   clock: ManualClock;
   proposals: Proposals;
 } {
   const clock = new ManualClock();
-  const limits = { timeoutMs: 7_000, resendMs, asEtcd: emulatesEtcd, pendingBytesMax };
+  const limits = { timeoutMs: 7_000, resendMs, emulatesEtcd, pendingBytesMax };
   return { clock, proposals: new Proposals({ session: 5, clock, limits }) };
 }
 
@@ -26,7 +22,7 @@ function createProposals({
 async function peek(pending: Promise<ProposalOutcome>): Promise<ProposalOutcome | 'open'> {
   let outcome: ProposalOutcome | 'open' = 'open';
   void pending.then((value) => (outcome = value));
-  await turns(2);
+  await runEventLoop(2);
   return outcome;
 }
 
@@ -40,9 +36,9 @@ function takeQueuedIds(proposals: Proposals): { sequence: number; low: number }[
 describe('Proposals', () => {
   it('tags each proposal with the lowest pending sequence number', () => {
     const { proposals } = createProposals();
-    for (const key of ['a', 'b', 'c']) void proposals.add(set(key));
+    for (const key of ['a', 'b', 'c']) void proposals.add(setCommand(key));
     proposals.settle(1, undefined);
-    void proposals.add(set('d'));
+    void proposals.add(setCommand('d'));
 
     expect(takeQueuedIds(proposals)).toEqual([
       { sequence: 2, low: 1 },
@@ -53,9 +49,9 @@ describe('Proposals', () => {
 
   it('allocates sequence numbers for requests that are not commands', () => {
     const { proposals } = createProposals();
-    void proposals.add(set('a'));
+    void proposals.add(setCommand('a'));
     const allocated = proposals.takeSequence();
-    void proposals.add(set('b'));
+    void proposals.add(setCommand('b'));
     const requests = proposals.takeQueued();
 
     expect(allocated).toBe(2);
@@ -63,7 +59,11 @@ describe('Proposals', () => {
       { session: 5, sequence: 1, low: 1 },
       { session: 5, sequence: 3, low: 1 },
     ]);
-    expect([4, 5, 6].map((session) => proposals.owns(session))).toEqual([false, true, false]);
+    expect([4, 5, 6].map((session) => proposals.ownsSession(session))).toEqual([
+      false,
+      true,
+      false,
+    ]);
     expect([1, 2, 3].map((sequence) => proposals.dataOf(sequence))).toEqual([
       requests[0],
       undefined,
@@ -73,8 +73,8 @@ describe('Proposals', () => {
 
   it('hands out each proposal once, and all of them again after requeueAll()', () => {
     const { proposals } = createProposals();
-    void proposals.add(set('a'));
-    void proposals.add(set('b'));
+    void proposals.add(setCommand('a'));
+    void proposals.add(setCommand('b'));
 
     const first = takeQueuedIds(proposals);
     const second = takeQueuedIds(proposals);
@@ -89,8 +89,8 @@ describe('Proposals', () => {
   it('requeues proposals after resendMs without a response', async () => {
     const { clock, proposals } = createProposals();
     await clock.advance(5_000);
-    void proposals.add(set('a'));
-    void proposals.add(set('b'));
+    void proposals.add(setCommand('a'));
+    void proposals.add(setCommand('b'));
     takeQueuedIds(proposals);
 
     await clock.advance(1_999);
@@ -105,7 +105,7 @@ describe('Proposals', () => {
 
   it('ignores events for a proposal that has finished', async () => {
     const { proposals } = createProposals();
-    const pending = proposals.add(set('a'));
+    const pending = proposals.add(setCommand('a'));
     proposals.settle(1, 7);
 
     proposals.requeue(1);
@@ -117,14 +117,14 @@ describe('Proposals', () => {
 
   it('times out a proposal with the failure that the callback chooses', async () => {
     const { clock, proposals } = createProposals();
-    const pending = proposals.add(set('a'));
+    const pending = proposals.add(setCommand('a'));
     takeQueuedIds(proposals);
 
     await clock.advance(6_999);
     proposals.expire(classifyAsTimeout);
     expect(await peek(pending)).toBe('open');
     await clock.advance(1);
-    const timedOut: Unanswered[] = [];
+    const timedOut: PendingProposal[] = [];
     proposals.expire((proposal) => {
       timedOut.push(proposal);
       return 'E_RAFT_TIMEOUT_LEADER_FAILED';
@@ -136,11 +136,11 @@ describe('Proposals', () => {
 
   it('never sends dropped proposals, but still completes one that was sent earlier', async () => {
     const { clock, proposals } = createProposals({ resendMs: Infinity });
-    const sent = proposals.add(set('sent'));
+    const sent = proposals.add(setCommand('sent'));
     takeQueuedIds(proposals);
-    const waiting = proposals.add(set('waiting'));
+    const waiting = proposals.add(setCommand('waiting'));
 
-    proposals.loseQueued();
+    proposals.dropQueued();
     await clock.advance(6_999);
     proposals.expire(classifyAsTimeout);
     expect(takeQueuedIds(proposals)).toEqual([]);
@@ -154,7 +154,7 @@ describe('Proposals', () => {
 
   it('times out proposals that were never sent, and empties the queue', async () => {
     const { clock, proposals } = createProposals();
-    const pending = Array.from({ length: 100 }, () => proposals.add(set('a')));
+    const pending = Array.from({ length: 100 }, () => proposals.add(setCommand('a')));
 
     await clock.advance(6_999);
     proposals.expire(classifyAsTimeout);
@@ -172,11 +172,11 @@ describe('Proposals', () => {
 
   it('rejects proposals above the byte limit until others finish', async () => {
     const { proposals } = createProposals({ pendingBytesMax: 1_000 });
-    const first = proposals.add(set('a', 'x'.repeat(2_000)));
+    const first = proposals.add(setCommand('a', 'x'.repeat(2_000)));
 
-    const rejected = await peek(proposals.add(set('b')));
+    const rejected = await peek(proposals.add(setCommand('b')));
     proposals.settle(1, undefined);
-    const accepted = await peek(proposals.add(set('c')));
+    const accepted = await peek(proposals.add(setCommand('c')));
 
     expect(await first).toEqual({ ok: true, answer: undefined });
     expect(rejected).toEqual({ ok: false, failure: 'E_RAFT_TOO_MANY_REQUESTS' });
@@ -187,16 +187,16 @@ describe('Proposals', () => {
     ['rejects a proposal one byte above the limit', 1],
     ['accepts a proposal exactly at the limit', 0],
   ])('%s', async (_label, excessBytes) => {
-    const large = set('b', 'x'.repeat(100));
+    const large = setCommand('b', 'x'.repeat(100));
     const bytes = encodeRequest({ session: 5, sequence: 2, low: 1 }, large).length;
     const { clock, proposals } = createProposals({ pendingBytesMax: bytes - excessBytes });
-    void proposals.add(set('a'));
+    void proposals.add(setCommand('a'));
     void proposals.add(large);
     await clock.advance(5_000);
     takeQueuedIds(proposals);
     proposals.settle(1, undefined);
 
-    const next = await peek(proposals.add(set('c')));
+    const next = await peek(proposals.add(setCommand('c')));
 
     expect(next === 'open').toBe(excessBytes === 0);
   });
@@ -207,11 +207,11 @@ describe('Proposals', () => {
     const limits = { timeoutMs: 7_000, resendMs: 2_000, pendingBytesMax: 1e6 };
     const proposals = new Proposals({ session: 5, clock, limits, metrics });
     await clock.advance(5_000);
-    for (const key of ['a', 'b', 'c']) void proposals.add(set(key));
+    for (const key of ['a', 'b', 'c']) void proposals.add(setCommand(key));
     await clock.advance(3_000);
     proposals.settle(1, undefined);
-    proposals.refuse(2, 'E_RAFT_STOPPED');
-    proposals.refuse(3, 'E_RAFT_STOPPED');
+    proposals.reject(2, 'E_RAFT_STOPPED');
+    proposals.reject(3, 'E_RAFT_STOPPED');
 
     const lines = metrics.render();
     expect(lines).toContain('etcd_server_proposal_durations_seconds_sum 3');
@@ -221,14 +221,14 @@ describe('Proposals', () => {
 
   it('rejects a proposal on overload only if no earlier copy can still be applied', async () => {
     const { proposals } = createProposals();
-    const fresh = proposals.add(set('a'));
+    const fresh = proposals.add(setCommand('a'));
     takeQueuedIds(proposals);
-    proposals.overloaded(1);
-    const resent = proposals.add(set('b'));
+    proposals.rejectOverloaded(1);
+    const resent = proposals.add(setCommand('b'));
     takeQueuedIds(proposals);
     proposals.requeueAll();
     takeQueuedIds(proposals);
-    proposals.overloaded(2);
+    proposals.rejectOverloaded(2);
 
     expect(await peek(fresh)).toEqual({ ok: false, failure: 'E_RAFT_TOO_MANY_REQUESTS' });
     expect(await peek(resent)).toBe('open');
@@ -236,13 +236,13 @@ describe('Proposals', () => {
 
   it('fails proposals with E_RAFT_REMOVED on removal, unless a snapshot may include them', async () => {
     const { proposals } = createProposals();
-    const sent = proposals.add(set('sent'));
+    const sent = proposals.add(setCommand('sent'));
     takeQueuedIds(proposals);
-    const waiting = proposals.add(set('waiting'));
+    const waiting = proposals.add(setCommand('waiting'));
 
-    proposals.restored();
-    proposals.removed();
-    const later = proposals.add(set('later'));
+    proposals.onRestored();
+    proposals.onRemoved();
+    const later = proposals.add(setCommand('later'));
 
     expect(await peek(sent)).toEqual({ ok: false, failure: 'E_RAFT_STOPPED' });
     expect(await peek(waiting)).toEqual({ ok: false, failure: 'E_RAFT_REMOVED' });
@@ -250,12 +250,12 @@ describe('Proposals', () => {
   });
 
   it('reports an unknown outcome for sent proposals on removal in etcd mode', async () => {
-    const { proposals } = createProposals({ asEtcd: true });
-    const sent = proposals.add(set('sent'));
+    const { proposals } = createProposals({ emulatesEtcd: true });
+    const sent = proposals.add(setCommand('sent'));
     takeQueuedIds(proposals);
-    const waiting = proposals.add(set('waiting'));
+    const waiting = proposals.add(setCommand('waiting'));
 
-    proposals.removed();
+    proposals.onRemoved();
 
     expect(await peek(sent)).toEqual({ ok: false, failure: 'E_RAFT_STOPPED' });
     expect(await peek(waiting)).toEqual({ ok: false, failure: 'E_RAFT_REMOVED' });
@@ -263,15 +263,15 @@ describe('Proposals', () => {
 
   it('continues the sequence numbers in a new session, and owns both sessions', () => {
     const { proposals } = createProposals();
-    void proposals.add(set('lost'));
-    proposals.beginSession();
-    void proposals.add(set('next'));
+    void proposals.add(setCommand('lost'));
+    proposals.startSession();
+    void proposals.add(setCommand('next'));
 
     expect(proposals.takeQueued().map(readRequestId)).toEqual([
       { session: 5, sequence: 1, low: 1 },
       { session: 6, sequence: 2, low: 1 },
     ]);
-    expect([4, 5, 6, 7].map((session) => proposals.owns(session))).toEqual([
+    expect([4, 5, 6, 7].map((session) => proposals.ownsSession(session))).toEqual([
       false,
       true,
       true,
@@ -285,10 +285,10 @@ describe('Proposals', () => {
   ])(
     'times out a late result only in etcd mode (emulatesEtcd: %s)',
     async (emulatesEtcd, outcome) => {
-      const { clock, proposals } = createProposals({ asEtcd: emulatesEtcd, resendMs: Infinity });
-      const inTime = proposals.add(set('a'));
+      const { clock, proposals } = createProposals({ emulatesEtcd, resendMs: Infinity });
+      const inTime = proposals.add(setCommand('a'));
       await clock.advance(1);
-      const tooLate = proposals.add(set('b'));
+      const tooLate = proposals.add(setCommand('b'));
       takeQueuedIds(proposals);
       await clock.advance(6_998);
       proposals.settle(1, undefined);
@@ -304,7 +304,7 @@ describe('Proposals', () => {
 
   it('fails all proposals on shutdown', async () => {
     const { proposals } = createProposals();
-    const pending = proposals.add(set('a'));
+    const pending = proposals.add(setCommand('a'));
 
     proposals.failAll('E_RAFT_STOPPED');
 

@@ -1,7 +1,7 @@
 // Tests how commands get into the log: which member appends them, how they are batched, and who is
 // told about a rejection.
 import { ManualClock } from '@corral/kit/testing';
-import type { Proposed, Refusal, Role } from '@corral/raft';
+import type { AcceptedProposal, Rejection, Role } from '@corral/raft';
 import { describe, expect, it } from 'vitest';
 import { encodeRequest, readRequestId } from '../../src/disk/request-codec.js';
 import { pendingBytesMax } from '../../src/member/limits.js';
@@ -9,14 +9,14 @@ import { Proposals } from '../../src/member/proposals.js';
 import type { ProposalOutcome } from '../../src/member/backend.js';
 import { Proposer } from '../../src/member/proposer.js';
 import type { HostMessage } from '../../src/peer/transport.js';
-import { set, turns } from '../support/test-cluster.js';
+import { setCommand, runEventLoop } from '../support/test-cluster.js';
 
 const limits = { timeoutMs: 7_000, resendMs: 2_000, pendingBytesMax: 1e9 };
 const v3Rejection = 'the v3 API begins when all members serve it; not yet: c3';
 const v3Request = { kind: 'v3', type: 1, bytes: new Uint8Array(1) } as const;
 
 const command = (sequence: number, value = 'x'): Buffer =>
-  encodeRequest({ session: 9, sequence, low: 1 }, set('k', value));
+  encodeRequest({ session: 9, sequence, low: 1 }, setCommand('k', value));
 
 function formatMessage(to: string, message: HostMessage): string {
   if (message.kind === 'propose') return `${message.commands.length} to ${to}`;
@@ -29,52 +29,52 @@ class Fixture {
   readonly lines: string[] = [];
   readonly proposals = new Proposals({ session: 5, clock: new ManualClock(), limits });
   isSaving = false;
-  asksAgain = true;
+  retries = true;
   isConnected = true;
-  servesV3 = true;
+  leaderSupportsV3 = true;
   accepts = (_data: Uint8Array): boolean => true;
-  closedTo: string | undefined;
+  gateRejection: string | undefined;
   readonly core = {
     role: 'leader' as Role,
     leader: 'me' as string | undefined,
     commit: 0,
-    last: 0,
-    refuses: undefined as Refusal['reason'] | undefined,
+    lastIndex: 0,
+    rejectReason: undefined as Rejection['reason'] | undefined,
     leaving: '',
     isLeaving: (id: string) => id === this.core.leaving,
-    propose: (data: Uint8Array, requester = 'here'): Proposed | Refusal => {
-      const { refuses: reason } = this.core;
+    propose: (data: Uint8Array, requester = 'here'): AcceptedProposal | Rejection => {
+      const { rejectReason: reason } = this.core;
       if (reason !== undefined) return { ok: false, reason, leader: undefined };
       this.lines.push(`${readRequestId(data).sequence} of ${requester}`);
-      return { ok: true, index: (this.core.last += 1), term: 1 };
+      return { ok: true, index: (this.core.lastIndex += 1), term: 1 };
     },
   };
   readonly proposer: Proposer;
 
-  constructor({ handsOn: relaysProposals = false } = {}) {
+  constructor({ relaysProposals = false } = {}) {
     this.proposer = new Proposer({
       core: this.core,
       proposals: this.proposals,
       gate: {
-        whyNot: () => this.closedTo,
-        serves: () => this.servesV3,
-        refusalOf: (id) => `${id} is old`,
+        checkClusterSupport: () => this.gateRejection,
+        supports: () => this.leaderSupportsV3,
+        formatRejection: (id) => `${id} is old`,
       },
       transport: {
         connected: () => this.isConnected,
         sendHost: (to, message) => this.lines.push(formatMessage(to, message)),
       },
-      handsOn: relaysProposals,
+      relaysProposals,
       accepts: (data) => this.accepts(data),
       isSaving: () => this.isSaving,
-      asksAgain: (sequence, isLocal) => {
+      retryProposal: (sequence, isLocal) => {
         this.lines.push(`${sequence} was refused ${isLocal ? 'here' : 'there'}`);
-        return this.asksAgain;
+        return this.retries;
       },
     });
   }
 
-  ask(request: Parameters<Proposals['add']>[0] = set('k')): ProposalOutcome[] {
+  submit(request: Parameters<Proposals['add']>[0] = setCommand('k')): ProposalOutcome[] {
     const outcomes: ProposalOutcome[] = [];
     void this.proposals.add(request).then((outcome) => outcomes.push(outcome));
     return outcomes;
@@ -89,16 +89,20 @@ class Fixture {
 describe('Proposer', () => {
   it("rejects a peer's commands immediately without a leader, unless it relays", () => {
     const fixture = new Fixture();
-    Object.assign(fixture.core, { role: 'follower', leader: undefined, refuses: 'not-leader' });
-    fixture.proposer.take('b2', [command(7)]);
+    Object.assign(fixture.core, {
+      role: 'follower',
+      leader: undefined,
+      rejectReason: 'not-leader',
+    });
+    fixture.proposer.receive('b2', [command(7)]);
 
     expect(fixture.flush()).toEqual(['b2: not 7, not-leader']);
   });
 
   it('appends each command once, those of peers before local ones', () => {
     const fixture = new Fixture();
-    fixture.proposer.take('b2', [command(7), command(8)]);
-    fixture.ask();
+    fixture.proposer.receive('b2', [command(7), command(8)]);
+    fixture.submit();
 
     expect(fixture.flush()).toEqual(['7 of b2', '8 of b2', '1 of here']);
     expect(fixture.flush()).toEqual([]);
@@ -108,7 +112,7 @@ describe('Proposer', () => {
     const fixture = new Fixture();
     Object.assign(fixture.core, { role: 'follower', leader: undefined });
     const idle = fixture.flush();
-    fixture.ask();
+    fixture.submit();
     const withoutLeader = fixture.flush();
     fixture.core.leader = 'b2';
 
@@ -120,7 +124,7 @@ describe('Proposer', () => {
     const fixture = new Fixture();
     fixture.accepts = (data) => readRequestId(data).sequence === 7;
 
-    expect(() => fixture.proposer.take('b2', [command(7), command(8)])).toThrow('not a command');
+    expect(() => fixture.proposer.receive('b2', [command(7), command(8)])).toThrow('not a command');
     expect(fixture.flush()).toEqual([]);
   });
 });
@@ -134,7 +138,7 @@ describe('forwarding from a follower', () => {
 
   it('waits until the leader is connected', () => {
     const fixture = createFollower();
-    fixture.ask();
+    fixture.submit();
     fixture.isConnected = false;
     const before = fixture.flush();
     fixture.isConnected = true;
@@ -153,7 +157,7 @@ describe('forwarding from a follower', () => {
       `${halfFrame}x`,
       '',
     ]) {
-      fixture.ask(set('k', value));
+      fixture.submit(setCommand('k', value));
     }
 
     expect(fixture.flush()).toEqual(['1 to b2', '2 to b2', '1 to b2', '2 to b2']);
@@ -161,15 +165,15 @@ describe('forwarding from a follower', () => {
 
   it('rejects v3 commands if the leader lacks v3 support, and forwards the others', async () => {
     const fixture = createFollower();
-    fixture.servesV3 = false;
-    const outcomes = fixture.ask(v3Request);
+    fixture.leaderSupportsV3 = false;
+    const outcomes = fixture.submit(v3Request);
     const v3Only = fixture.flush();
-    const second = fixture.ask(v3Request);
-    fixture.ask();
+    const second = fixture.submit(v3Request);
+    fixture.submit();
     const withV2Request = fixture.flush();
-    fixture.servesV3 = true;
-    fixture.ask(v3Request);
-    await turns(1);
+    fixture.leaderSupportsV3 = true;
+    fixture.submit(v3Request);
+    await runEventLoop(1);
 
     expect(outcomes).toEqual([{ ok: false, failure: 'E_V3_MEMBERS', message: 'b2 is old' }]);
     expect(second).toEqual(outcomes);
@@ -180,10 +184,10 @@ describe('forwarding from a follower', () => {
 describe('batching while the leader saves an uncommitted entry', () => {
   function createSavingLeader(): Fixture {
     const fixture = new Fixture();
-    fixture.ask();
+    fixture.submit();
     fixture.flush();
     fixture.isSaving = true;
-    fixture.proposer.take('b2', [command(7)]);
+    fixture.proposer.receive('b2', [command(7)]);
     return fixture;
   }
 
@@ -192,7 +196,7 @@ describe('batching while the leader saves an uncommitted entry', () => {
     ['the entry is committed', (fixture) => (fixture.core.commit = 1)],
     [
       'the batch reaches 1 MiB',
-      ({ proposer }) => proposer.take('b2', [Buffer.alloc(2 ** 20 - command(7).length)]),
+      ({ proposer }) => proposer.receive('b2', [Buffer.alloc(2 ** 20 - command(7).length)]),
     ],
     ['the member steps down', ({ core }) => (core.role = 'follower')],
   ])('holds commands until %s', (_label, change) => {
@@ -207,10 +211,10 @@ describe('batching while the leader saves an uncommitted entry', () => {
   it('starts a new batch with the full size limit after a flush', () => {
     const fixture = createSavingLeader();
     const almostFull = Buffer.alloc(2 ** 20 - 1 - command(7).length);
-    fixture.proposer.take('b2', [almostFull]);
+    fixture.proposer.receive('b2', [almostFull]);
     const whileBatching = fixture.flush();
     const forced = fixture.flush(false);
-    fixture.proposer.take('b2', [almostFull]);
+    fixture.proposer.receive('b2', [almostFull]);
 
     expect([whileBatching, forced.length, fixture.flush()]).toEqual([[], 2, []]);
   });
@@ -218,14 +222,14 @@ describe('batching while the leader saves an uncommitted entry', () => {
 
 describe('relaying by a non-leader in etcd mode', () => {
   function createFollower(leader?: string): Fixture {
-    const fixture = new Fixture({ handsOn: true });
+    const fixture = new Fixture({ relaysProposals: true });
     Object.assign(fixture.core, { role: 'follower', leader });
     return fixture;
   }
 
   it('holds commands until there is a leader, and then relays them', () => {
     const fixture = createFollower();
-    fixture.proposer.take('b2', [command(7), command(8)]);
+    fixture.proposer.receive('b2', [command(7), command(8)]);
     const withoutLeader = fixture.flush();
     fixture.core.leader = 'c3';
 
@@ -234,7 +238,7 @@ describe('relaying by a non-leader in etcd mode', () => {
 
   it('appends held commands if the member becomes leader', () => {
     const fixture = createFollower();
-    fixture.proposer.take('b2', [command(7)]);
+    fixture.proposer.receive('b2', [command(7)]);
     fixture.flush();
     Object.assign(fixture.core, { role: 'leader', leader: 'me' });
 
@@ -243,9 +247,9 @@ describe('relaying by a non-leader in etcd mode', () => {
 
   it('waits for the next tick before relaying commands back to their sender', () => {
     const fixture = createFollower('b2');
-    fixture.proposer.take('b2', [command(7)]);
+    fixture.proposer.receive('b2', [command(7)]);
     const beforeTick = fixture.flush();
-    fixture.proposer.goOn();
+    fixture.proposer.resume();
 
     expect([beforeTick, fixture.flush()]).toEqual([[], ['1 on to b2']]);
   });
@@ -254,11 +258,11 @@ describe('relaying by a non-leader in etcd mode', () => {
     const fixture = createFollower();
     const [maxSized, oneByte] = [Buffer.alloc(pendingBytesMax), Buffer.alloc(1)];
     for (const commands of [[maxSized], [oneByte, oneByte], [oneByte]])
-      fixture.proposer.take('b2', commands);
+      fixture.proposer.receive('b2', commands);
     fixture.core.leader = 'c3';
 
     expect(fixture.flush()).toEqual(['1 on to c3', '2 on to c3']);
-    fixture.proposer.take('b2', [oneByte]);
+    fixture.proposer.receive('b2', [oneByte]);
     expect(fixture.flush()).toEqual(['1 on to c3']);
   });
 });
@@ -266,26 +270,26 @@ describe('relaying by a non-leader in etcd mode', () => {
 describe('a rejected command', () => {
   it('is not reported if it was relayed', () => {
     const fixture = new Fixture();
-    fixture.core.refuses = 'too-much-uncommitted';
-    fixture.proposer.take('b2', [command(7)], true);
+    fixture.core.rejectReason = 'too-much-uncommitted';
+    fixture.proposer.receive('b2', [command(7)], true);
 
     expect(fixture.flush()).toEqual([]);
   });
 
   it('is reported to its sender by a non-leader that does not relay', () => {
     const fixture = new Fixture();
-    Object.assign(fixture.core, { role: 'follower', leader: 'b2', refuses: 'not-leader' });
-    fixture.proposer.take('b2', [command(7)]);
+    Object.assign(fixture.core, { role: 'follower', leader: 'b2', rejectReason: 'not-leader' });
+    fixture.proposer.receive('b2', [command(7)]);
 
     expect(fixture.flush()).toEqual(['b2: not 7, not-leader']);
   });
 
   it('is reported to its sender, grouped by reason', () => {
     const fixture = new Fixture();
-    fixture.closedTo = v3Rejection;
+    fixture.gateRejection = v3Rejection;
     const v3Command = encodeRequest({ session: 9, sequence: 8, low: 1 }, v3Request);
-    fixture.core.refuses = 'too-much-uncommitted';
-    fixture.proposer.take('b2', [command(7), v3Command, command(9)]);
+    fixture.core.rejectReason = 'too-much-uncommitted';
+    fixture.proposer.receive('b2', [command(7), v3Command, command(9)]);
 
     expect(fixture.flush()).toEqual([
       'b2: not 7,9, too-much-uncommitted',
@@ -296,8 +300,8 @@ describe('a rejected command', () => {
   it('is reported as not-a-voter if its sender is being removed', () => {
     const fixture = new Fixture();
     fixture.core.leaving = 'b2';
-    fixture.proposer.take('b2', [command(7)]);
-    fixture.proposer.take('c3', [command(7)]);
+    fixture.proposer.receive('b2', [command(7)]);
+    fixture.proposer.receive('c3', [command(7)]);
 
     expect(fixture.flush()).toEqual(['b2: not 7, not-a-voter', '7 of c3']);
   });
@@ -307,11 +311,11 @@ describe('a rejected command', () => {
     ['a member does not support it', 'E_V3_MEMBERS', v3Rejection],
   ])('fails for its client if %s', async (label, failure, message) => {
     const fixture = new Fixture();
-    if (message === undefined) fixture.core.refuses = 'too-much-uncommitted';
-    else fixture.closedTo = message;
-    const outcomes = fixture.ask(v3Request);
+    if (message === undefined) fixture.core.rejectReason = 'too-much-uncommitted';
+    else fixture.gateRejection = message;
+    const outcomes = fixture.submit(v3Request);
     fixture.flush();
-    await turns(1);
+    await runEventLoop(1);
 
     expect(outcomes, label).toMatchObject([{ ok: false, failure, message }]);
   });
@@ -320,14 +324,14 @@ describe('a rejected command', () => {
     'pauses proposing until the next tick only if it is retried (retried: %s)',
     (retries) => {
       const fixture = new Fixture();
-      fixture.asksAgain = retries;
-      fixture.core.refuses = 'not-leader';
-      fixture.ask();
+      fixture.retries = retries;
+      fixture.core.rejectReason = 'not-leader';
+      fixture.submit();
       const rejected = fixture.flush();
-      fixture.core.refuses = undefined;
-      fixture.ask();
+      fixture.core.rejectReason = undefined;
+      fixture.submit();
       const next = fixture.flush();
-      fixture.proposer.goOn();
+      fixture.proposer.resume();
 
       expect(rejected).toEqual(['1 was refused here']);
       expect([next, fixture.flush()]).toEqual(retries ? [[], ['2 of here']] : [['2 of here'], []]);
@@ -336,7 +340,7 @@ describe('a rejected command', () => {
 
   it('is passed to retryProposal as not local if a remote leader rejected it', () => {
     const { proposer, lines } = new Fixture();
-    proposer.refused([3, 4], 'not-leader');
+    proposer.onRejected([3, 4], 'not-leader');
 
     expect(lines).toEqual(['3 was refused there', '4 was refused there']);
   });

@@ -1,7 +1,7 @@
 // Tests when `RaftHost` runs and when it yields.
 import { expect, it, onTestFinished } from 'vitest';
-import { Counter, addSlowly } from '../support/counter.js';
-import { TestCluster, namesPublished, turns } from '../support/test-cluster.js';
+import { Counter, slowAddCommand } from '../support/counter.js';
+import { TestCluster, waitForPublishedNames, runEventLoop } from '../support/test-cluster.js';
 
 it('handles pending input before overdue ticks after a stall', async () => {
   let stalled = false;
@@ -16,7 +16,7 @@ it('handles pending input before overdue ticks after a stall', async () => {
 
   // Simulate a continuous stream of input, during which no deferred callback runs.
   stalled = true;
-  cluster.network.drops = () => true;
+  cluster.network.shouldDrop = () => true;
   await cluster.clock.advance(5_000);
 
   const leaderIds = [...cluster.members.values()].map(({ server }) => server.backend.raft.leaderId);
@@ -26,12 +26,12 @@ it('handles pending input before overdue ticks after a stall', async () => {
 
 it('applies a long backlog of entries in steps, yielding in between', async () => {
   const appliedPerCallback: number[] = [];
-  const probe = { applied: () => 0 };
+  const probe = { appliedIndex: () => 0 };
   const defer = (run: () => void): void => {
     setImmediate(() => {
-      const before = probe.applied();
+      const before = probe.appliedIndex();
       run();
-      appliedPerCallback.push(probe.applied() - before);
+      appliedPerCallback.push(probe.appliedIndex() - before);
     });
   };
   const cluster = new TestCluster(['a1', 'b2', 'c3'], { defer });
@@ -42,13 +42,13 @@ it('applies a long backlog of entries in steps, yielding in between', async () =
   const writes = Array.from({ length: 20 }, (_, i) => {
     return cluster.write(leader, `key-${i}`, 'x'.repeat(100_000));
   });
-  await cluster.outcome(Promise.all(writes));
+  await cluster.waitFor(Promise.all(writes));
 
   const { backend } = cluster.start(laggingMember.id, storage).server;
-  probe.applied = () => backend.raft.appliedIndex;
-  await cluster.outcome(backend.readBarrier());
+  probe.appliedIndex = () => backend.raft.appliedIndex;
+  await cluster.waitFor(backend.readBarrier());
 
-  expect(cluster.value(cluster.member(laggingMember.id), 'key-19')).toHaveLength(100_000);
+  expect(cluster.localValue(cluster.member(laggingMember.id), 'key-19')).toHaveLength(100_000);
   expect(Math.max(...appliedPerCallback)).toBeLessThanOrEqual(3);
 });
 
@@ -63,16 +63,16 @@ it('confirms the reads of other members while it applies a long command', async 
   onTestFinished(() => cluster.close());
   const leader = await cluster.leader();
   const [follower] = await cluster.followers();
-  await namesPublished(cluster, leader);
+  await waitForPublishedNames(cluster, leader);
   const totals: unknown[] = [];
-  cluster.network.drops = ({ kind }, from) => {
+  cluster.network.shouldDrop = ({ kind }, from) => {
     if (kind === 'readIndexAnswer') totals.push(counters.get(from)?.content.total);
     return false;
   };
 
-  const slowWrite = leader.server.backend.writeV3(addSlowly(200));
-  await turns(10);
-  await cluster.outcome(Promise.all([slowWrite, follower.server.backend.readBarrier()]));
+  const slowWrite = leader.server.backend.writeV3(slowAddCommand(200));
+  await runEventLoop(10);
+  await cluster.waitFor(Promise.all([slowWrite, follower.server.backend.readBarrier()]));
 
   expect(totals).toEqual([0]);
   expect(counters.get(follower.id)?.content.total).toBe(200);
@@ -88,9 +88,9 @@ it('applies all committed entries during startup, including long commands', asyn
   const cluster = new TestCluster(['a1'], { makeV3 });
   onTestFinished(() => cluster.close());
   const leader = await cluster.leader();
-  await namesPublished(cluster, leader);
-  await cluster.outcome(leader.server.backend.writeV3(addSlowly(50)));
-  for (const key of ['a', 'b']) await cluster.outcome(cluster.write(leader, key));
+  await waitForPublishedNames(cluster, leader);
+  await cluster.waitFor(leader.server.backend.writeV3(slowAddCommand(50)));
+  for (const key of ['a', 'b']) await cluster.waitFor(cluster.write(leader, key));
 
   cluster.start('a1', await cluster.kill('a1'));
 

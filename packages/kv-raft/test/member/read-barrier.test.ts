@@ -3,13 +3,13 @@ import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { ReadBarrier } from '../../src/member/read-barrier.js';
 import type { ReadOutcome } from '../../src/member/read-barrier.js';
-import { turns } from '../support/test-cluster.js';
+import { runEventLoop } from '../support/test-cluster.js';
 
 class Fixture {
   readonly clock = new ManualClock();
-  readonly asked: number[] = [];
+  readonly requestedRounds: number[] = [];
   readonly readsSlow = new Counter('slow').fromZero();
-  applied = 10;
+  appliedIndex = 10;
   reachable = true;
   readonly barrier: ReadBarrier;
 
@@ -20,11 +20,11 @@ class Fixture {
       timeoutMs: 7_000,
       retryMs,
       nextRound: () => (lastRound += 1),
-      ask: (round) => {
-        if (this.reachable) this.asked.push(round);
+      requestReadIndex: (round) => {
+        if (this.reachable) this.requestedRounds.push(round);
         return this.reachable;
       },
-      appliedIndex: () => this.applied,
+      appliedIndex: () => this.appliedIndex,
       metrics: { readsSlow: this.readsSlow },
     });
   }
@@ -47,9 +47,9 @@ describe('ReadBarrier', () => {
 
     fixture.barrier.flush();
     fixture.barrier.confirm(501, 10);
-    await turns(2);
+    await runEventLoop(2);
 
-    expect(fixture.asked).toEqual([501]);
+    expect(fixture.requestedRounds).toEqual([501]);
     expect([first, second]).toEqual([[ok], [ok]]);
   });
 
@@ -73,10 +73,10 @@ describe('ReadBarrier', () => {
     const laterRead = fixture.read();
 
     fixture.barrier.confirm(501, 10);
-    await turns(2);
+    await runEventLoop(2);
     const afterFirstRound = [...laterRead];
     fixture.barrier.confirm(502, 10);
-    await turns(2);
+    await runEventLoop(2);
 
     expect(afterFirstRound).toEqual([]);
     expect(laterRead).toEqual([ok]);
@@ -89,13 +89,13 @@ describe('ReadBarrier', () => {
 
     fixture.barrier.confirm(501, 12);
     fixture.barrier.expire(() => 'E_RAFT_TIMEOUT');
-    fixture.applied = 11;
-    fixture.barrier.applied();
-    await turns(2);
+    fixture.appliedIndex = 11;
+    fixture.barrier.onApplied();
+    await runEventLoop(2);
     const before = [...read];
-    fixture.applied = 12;
-    fixture.barrier.applied();
-    await turns(2);
+    fixture.appliedIndex = 12;
+    fixture.barrier.onApplied();
+    await runEventLoop(2);
 
     expect(before).toEqual([]);
     expect(read).toEqual([ok]);
@@ -110,19 +110,19 @@ describe('ReadBarrier', () => {
     fixture.barrier.flush();
     await fixture.clock.advance(999);
     fixture.barrier.expire(() => 'E_RAFT_TIMEOUT');
-    const roundsBeforeRetry = [...fixture.asked];
+    const roundsBeforeRetry = [...fixture.requestedRounds];
     await fixture.clock.advance(1);
     fixture.barrier.expire(() => 'E_RAFT_TIMEOUT');
 
     fixture.barrier.confirm(501, 1);
     fixture.barrier.confirm(502, 1);
-    await turns(2);
+    await runEventLoop(2);
     const before = [...read];
     fixture.barrier.confirm(503, 10);
-    await turns(2);
+    await runEventLoop(2);
 
     expect(roundsBeforeRetry).toEqual([501, 502]);
-    expect(fixture.asked).toEqual([501, 502, 503]);
+    expect(fixture.requestedRounds).toEqual([501, 502, 503]);
     expect(before).toEqual([]);
     expect(read).toEqual([ok]);
   });
@@ -134,16 +134,16 @@ describe('ReadBarrier', () => {
       reads.push(fixture.read());
       fixture.barrier.flush();
     }
-    const initialRounds = [...fixture.asked];
+    const initialRounds = [...fixture.requestedRounds];
 
     fixture.barrier.confirm(501, 10);
-    const roundsAfterConfirm = [...fixture.asked];
+    const roundsAfterConfirm = [...fixture.requestedRounds];
     for (const round of [502, 503]) fixture.barrier.confirm(round, 10);
-    await turns(2);
+    await runEventLoop(2);
 
     expect(initialRounds).toEqual([501, 502]);
     expect(roundsAfterConfirm).toEqual([501, 502, 503]);
-    expect(fixture.asked).toEqual(roundsAfterConfirm);
+    expect(fixture.requestedRounds).toEqual(roundsAfterConfirm);
     expect(reads).toEqual(Array(5).fill([ok]));
   });
 
@@ -158,11 +158,11 @@ describe('ReadBarrier', () => {
 
     await fixture.clock.advance(6_999);
     fixture.barrier.expire(() => 'E_RAFT_TIMEOUT');
-    await turns(2);
+    await runEventLoop(2);
     const before = [...confirmed, ...waiting];
     await fixture.clock.advance(1);
     fixture.barrier.expire(() => 'E_RAFT_TIMEOUT');
-    await turns(2);
+    await runEventLoop(2);
 
     const failure = { ok: false, failure: 'E_RAFT_TIMEOUT' };
     expect(before).toEqual([]);
@@ -176,7 +176,7 @@ describe('ReadBarrier', () => {
 
     await fixture.clock.advance(6_999);
     fixture.barrier.expire(() => 'E_RAFT_NO_LEADER');
-    await turns(2);
+    await runEventLoop(2);
     expect(read).toEqual([]);
     await fixture.clock.advance(1);
     const startTimes: number[] = [];
@@ -184,7 +184,7 @@ describe('ReadBarrier', () => {
       startTimes.push(startedAt);
       return 'E_RAFT_NO_LEADER';
     });
-    await turns(2);
+    await runEventLoop(2);
 
     expect(read).toEqual([{ ok: false, failure: 'E_RAFT_NO_LEADER' }]);
     expect(startTimes).toEqual([0]);
@@ -200,9 +200,9 @@ describe('ReadBarrier', () => {
     lost.push(fixture.read());
     fixture.barrier.flush();
     lost.push(fixture.read());
-    fixture.barrier.loseAll();
+    fixture.barrier.dropAll();
     fixture.barrier.flush();
-    const roundsAfterLoss = [...fixture.asked];
+    const roundsAfterLoss = [...fixture.requestedRounds];
     const inFlight = [fixture.read(), fixture.read()];
     for (const round of [503, 504]) {
       fixture.barrier.flush();
@@ -212,7 +212,7 @@ describe('ReadBarrier', () => {
     for (const round of [501, 502]) fixture.barrier.confirm(round, 10);
     await fixture.clock.advance(6_999);
     fixture.barrier.expire(() => 'E_RAFT_TIMEOUT');
-    await turns(2);
+    await runEventLoop(2);
     const beforeTimeout = [...lost, ...inFlight].flat();
     await fixture.clock.advance(1);
     fixture.barrier.expire(() => 'E_RAFT_TIMEOUT');
@@ -221,9 +221,9 @@ describe('ReadBarrier', () => {
       newReads.push(fixture.read());
       fixture.barrier.flush();
     }
-    const requestedRounds = [...fixture.asked];
+    const requestedRounds = [...fixture.requestedRounds];
     for (const round of [505, 506]) fixture.barrier.confirm(round, 10);
-    await turns(2);
+    await runEventLoop(2);
 
     expect(beforeTimeout).toEqual([]);
     const failure = { ok: false, failure: 'E_RAFT_TIMEOUT' };
@@ -244,10 +244,10 @@ describe('ReadBarrier', () => {
 
     fixture.barrier.failAll('E_RAFT_STOPPED');
     fixture.barrier.flush();
-    await turns(2);
+    await runEventLoop(2);
 
     const failure = { ok: false, failure: 'E_RAFT_STOPPED' };
     expect([confirmed, inFlight, waiting]).toEqual([[failure], [failure], [failure]]);
-    expect(fixture.asked).toEqual([501, 502]);
+    expect(fixture.requestedRounds).toEqual([501, 502]);
   });
 });

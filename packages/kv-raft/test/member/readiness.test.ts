@@ -1,14 +1,14 @@
 // Tests when a member reports that it is ready (`isAnnounced`), and when it stops waiting for other
 // members (`isAlone`).
 import { expect, it } from 'vitest';
-import { hard } from '../support/entries.js';
+import { makeHardState } from '../support/entries.js';
 import { MemoryStorage } from '../support/memory-storage.js';
-import { cluster, namesPublished, turns } from '../support/test-cluster.js';
+import { startCluster, waitForPublishedNames, runEventLoop } from '../support/test-cluster.js';
 
 it("is announced once its name is published and it has applied the leader's first entry", async () => {
-  const cluster = cluster();
+  const cluster = startCluster();
   const atStartup = [...cluster.members.values()].map(({ server }) => server.isAnnounced);
-  await namesPublished(cluster, await cluster.leader());
+  await waitForPublishedNames(cluster, await cluster.leader());
   const [lagging, otherFollower] = await cluster.followers();
   await cluster.until('the member to be announced', () => lagging.server.isAnnounced || undefined);
 
@@ -17,10 +17,10 @@ it("is announced once its name is published and it has applied the leader's firs
     lagging.server.backend.raft.leaderId === undefined ? true : undefined,
   );
   const whileLeaderless = lagging.server.isAnnounced;
-  cluster.network.drops = ({ kind }, _from, to) => kind === 'append' && to === lagging.id;
+  cluster.network.shouldDrop = ({ kind }, _from, to) => kind === 'append' && to === lagging.id;
   await cluster.until('the next leader', () => lagging.server.backend.raft.leaderId);
   const beforeLeaderEntry = lagging.server.isAnnounced;
-  cluster.network.drops = () => false;
+  cluster.network.shouldDrop = () => false;
   await cluster.until(
     "the new leader's first entry",
     () => lagging.server.isAnnounced || undefined,
@@ -35,14 +35,14 @@ it("is announced once its name is published and it has applied the leader's firs
 });
 
 it('is not announced before its name is published', async () => {
-  const cluster = cluster();
-  cluster.network.drops = ({ kind }) => kind === 'propose';
+  const cluster = startCluster();
+  cluster.network.shouldDrop = ({ kind }) => kind === 'propose';
   const leader = await cluster.leader();
   const [follower] = await cluster.followers();
-  await cluster.outcome(cluster.write(leader, 'key'));
-  await cluster.until('the write', () => cluster.value(follower, 'key'));
+  await cluster.waitFor(cluster.write(leader, 'key'));
+  await cluster.until('the write', () => cluster.localValue(follower, 'key'));
   const beforePublish = follower.server.isAnnounced;
-  cluster.network.drops = () => false;
+  cluster.network.shouldDrop = () => false;
 
   await cluster.until('the member to be announced', () => follower.server.isAnnounced || undefined);
 
@@ -50,10 +50,10 @@ it('is not announced before its name is published', async () => {
 });
 
 it('is alone after it steps down because its only peer died', async () => {
-  const cluster = cluster(['a1', 'b2']);
+  const cluster = startCluster(['a1', 'b2']);
   const { id, server } = await cluster.leader();
   await cluster.kill(id === 'a1' ? 'b2' : 'a1');
-  await turns();
+  await runEventLoop();
   const beforeStepDown = [server.backend.raft.leaderId, server.isAlone];
 
   await cluster.until('no leader', () =>
@@ -64,23 +64,23 @@ it('is alone after it steps down because its only peer died', async () => {
 });
 
 it('is alone only if there is no leader and no quorum is connected', async () => {
-  const cluster = cluster();
+  const cluster = startCluster();
   const leader = await cluster.leader();
   const [follower, otherFollower] = await cluster.followers();
   const { server } = follower;
   const states = [server.isAlone];
-  cluster.network.drops = ({ kind }) => kind === 'voteRequest';
+  cluster.network.shouldDrop = ({ kind }) => kind === 'voteRequest';
   await cluster.kill(leader.id);
   await cluster.until('no leader', () =>
     server.backend.raft.leaderId === undefined ? true : undefined,
   );
   states.push(server.isAlone);
   await cluster.kill(otherFollower.id);
-  await turns();
+  await runEventLoop();
   states.push(server.isAlone);
   const joiningMember = cluster.start(
     'd4',
-    new MemoryStorage({ clusterId: 'c1', memberId: 'd4' }, [], hard(0)),
+    new MemoryStorage({ clusterId: 'c1', memberId: 'd4' }, [], makeHardState(0)),
   );
   states.push(joiningMember.server.isAlone);
 

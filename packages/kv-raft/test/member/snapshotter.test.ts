@@ -3,10 +3,10 @@ import { RecordingLog } from '@corral/kit/testing';
 import type { SnapshotMeta } from '@corral/raft';
 import { describe, expect, it } from 'vitest';
 import { NoSpaceError } from '../../src/disk/errors.js';
-import { keptBytesMax } from '../../src/disk/storage.js';
+import { catchUpBytesMax } from '../../src/disk/storage.js';
 import { MemberMetrics } from '../../src/member/member-metrics.js';
-import { Snapshotter, isDue } from '../../src/member/snapshotter.js';
-import { turns } from '../support/test-cluster.js';
+import { Snapshotter, isSnapshotDue } from '../../src/member/snapshotter.js';
+import { runEventLoop } from '../support/test-cluster.js';
 
 const MiB = 1024 * 1024;
 
@@ -79,7 +79,7 @@ it.each([
     true,
   ],
 ])('%s', (_label, applied, expected) => {
-  expect(isDue(applied, 10)).toBe(expected);
+  expect(isSnapshotDue(applied, 10)).toBe(expected);
 });
 
 /** A fake state, storage and core that record their calls. A snapshot is due every three entries. */
@@ -88,7 +88,7 @@ class Fixture {
   readonly log = new RecordingLog();
   /** The size of the serialized state. */
   stateBytes = 100;
-  readonly slices: number[] = [];
+  readonly chunkSizes: number[] = [];
   #now = 0;
   readonly applier = {
     appliedIndex: 0,
@@ -109,7 +109,7 @@ class Fixture {
     snapshotMeta: { index: 0, term: 1, voters: ['a1'] },
   };
   /** Awaited when each chunk is written. May throw. */
-  beforeSlice: () => Promise<void> | void = () => undefined;
+  beforeChunk: () => Promise<void> | void = () => undefined;
   beforeCreate: () => void = () => undefined;
   readonly clock = { now: () => this.#now };
   readonly metrics = new MemberMetrics();
@@ -125,8 +125,8 @@ class Fixture {
       this.beforeCreate();
       return {
         write: async ({ length }: Uint8Array) => {
-          this.slices.push(length);
-          await this.beforeSlice();
+          this.chunkSizes.push(length);
+          await this.beforeChunk();
         },
         finish: () => record('finish'),
         abandon: () => record('abandon'),
@@ -143,7 +143,7 @@ class Fixture {
       keptEntries: 1,
       core: {
         tailStart: (index: number, entries: number, bytes: number) =>
-          bytes === keptBytesMax ? index - entries : 0,
+          bytes === catchUpBytesMax ? index - entries : 0,
         compact: ({ index }: SnapshotMeta, from: number) =>
           void record(`compact ${index} from ${from}`),
       },
@@ -163,7 +163,7 @@ class Fixture {
       };
       this.snapshotter.maybeStart();
     }
-    await turns(3);
+    await runEventLoop(3);
     return this.lines.splice(0);
   }
 }
@@ -195,19 +195,19 @@ describe('Snapshotter', () => {
     const fixture = new Fixture();
     fixture.stateBytes = 300 * 1024;
     let resume = (): void => undefined;
-    fixture.beforeSlice = () => new Promise((resolve) => (resume = resolve));
+    fixture.beforeChunk = () => new Promise((resolve) => (resume = resolve));
     fixture.applier.isBusy = true;
     const whileBusy = await fixture.apply(3);
     fixture.applier.isBusy = false;
 
     const afterStart = await fixture.apply(9);
-    fixture.beforeSlice = () => undefined;
+    fixture.beforeChunk = () => undefined;
     resume();
-    await turns(3);
+    await runEventLoop(3);
 
     expect([whileBusy, afterStart]).toEqual([[], ['create 4']]);
     expect(fixture.lines.splice(0)).toEqual(completeSnapshot(4).slice(1));
-    expect(fixture.slices).toEqual([128 * 1024, 128 * 1024, 44 * 1024]);
+    expect(fixture.chunkSizes).toEqual([128 * 1024, 128 * 1024, 44 * 1024]);
     expect(await fixture.apply(1)).toEqual(completeSnapshot(13));
   });
 
@@ -218,7 +218,7 @@ describe('Snapshotter', () => {
       (bytes) => {
         const fixture = new Fixture();
         fixture.applier.appliedIndex = 50;
-        fixture.snapshotter.installed(50, bytes);
+        fixture.snapshotter.onInstalled(50, bytes);
         return fixture;
       },
     ],
@@ -257,7 +257,7 @@ describe('Snapshotter', () => {
 
   it('does not commit a snapshot if one from the leader was installed meanwhile', async () => {
     const fixture = new Fixture();
-    fixture.beforeSlice = () => fixture.snapshotter.installed(3, 1_000);
+    fixture.beforeChunk = () => fixture.snapshotter.onInstalled(3, 1_000);
 
     expect(await fixture.apply(3)).toEqual(['create 3', 'finish']);
   });
@@ -265,12 +265,12 @@ describe('Snapshotter', () => {
   it('abandons a running snapshot on close, and waits for that', async () => {
     const fixture = new Fixture();
     let resume = (): void => undefined;
-    fixture.beforeSlice = () => new Promise((resolve) => (resume = resolve));
+    fixture.beforeChunk = () => new Promise((resolve) => (resume = resolve));
     fixture.stateBytes = 300 * 1024;
     await fixture.apply(3);
 
     const closed = fixture.snapshotter.close().then(() => fixture.lines.push('closed'));
-    await turns(2);
+    await runEventLoop(2);
     const before = [...fixture.lines];
     resume();
     await closed;
@@ -299,7 +299,7 @@ describe('Snapshotter', () => {
 
   it('treats any other error as fatal', async () => {
     const fixture = new Fixture();
-    fixture.beforeSlice = () => {
+    fixture.beforeChunk = () => {
       throw new Error('EIO');
     };
 

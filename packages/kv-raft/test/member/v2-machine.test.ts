@@ -9,18 +9,18 @@ import { V2Machine } from '../../src/member/v2-machine.js';
 import type { V2MachineOptions } from '../../src/member/v2-machine.js';
 import { encodeRequest } from '../../src/disk/request-codec.js';
 import type { V2Request } from '../../src/disk/request-codec.js';
-import { snapshotOf } from '../support/applying.js';
-import { set } from '../support/test-cluster.js';
+import { takeSnapshot } from '../support/applying.js';
+import { setCommand } from '../support/test-cluster.js';
 
 class Fixture {
   readonly deferred: (() => void)[] = [];
-  clusterData = 0;
+  clusterDataCalls = 0;
   readonly machine: V2Machine;
   #index = 0;
 
   constructor(options: V2MachineOptions = {}) {
     const defer = (run: () => void): void => void this.deferred.push(run);
-    this.machine = new V2Machine(() => void (this.clusterData += 1), { defer, ...options });
+    this.machine = new V2Machine(() => void (this.clusterDataCalls += 1), { defer, ...options });
   }
 
   apply(request: V2Request): unknown {
@@ -32,7 +32,7 @@ class Fixture {
   /** Adds `count` keys that expire at `expiration`. */
   fill(count: number, expiration: number, dir = 'd'): void {
     for (let i = 0; i < count; i += 1) {
-      this.machine.store.apply({ ...set(`${dir}/k${i}`), expiration } as WriteCommand);
+      this.machine.store.apply({ ...setCommand(`${dir}/k${i}`), expiration } as WriteCommand);
     }
   }
 }
@@ -43,25 +43,33 @@ const deleteRequest = (path: string): V2Request => ({
   dir: true,
   recursive: true,
 });
-const enableAuthCommand = { ...set(''), path: `${authPrefix}/enabled`, value: 'true' } as Command;
+const enableAuthCommand = {
+  ...setCommand(''),
+  path: `${authPrefix}/enabled`,
+  value: 'true',
+} as Command;
 
 describe('V2Machine commands', () => {
   it('applies auth and cluster writes immediately, and calls onClusterData only for cluster writes', () => {
     const fixture = new Fixture();
     const { machine } = fixture;
-    fixture.apply(set('key'));
+    fixture.apply(setCommand('key'));
     expect(machine.auth.revision).toBe(0);
-    const before = [machine.members.clusterVersion, machine.auth.enabled, fixture.clusterData];
+    const before = [machine.members.clusterVersion, machine.auth.enabled, fixture.clusterDataCalls];
 
     fixture.apply(enableAuthCommand);
-    const afterAuth = [machine.members.clusterVersion, machine.auth.enabled, fixture.clusterData];
+    const afterAuth = [
+      machine.members.clusterVersion,
+      machine.auth.enabled,
+      fixture.clusterDataCalls,
+    ];
     fixture.apply(clusterVersionCommand('3.5.0'));
 
     expect([before, afterAuth]).toEqual([
       [undefined, false, 0],
       [undefined, true, 0],
     ]);
-    expect([machine.members.clusterVersion, fixture.clusterData]).toEqual(['3.5.0', 1]);
+    expect([machine.members.clusterVersion, fixture.clusterDataCalls]).toEqual(['3.5.0', 1]);
   });
 
   it.each([
@@ -69,7 +77,7 @@ describe('V2Machine commands', () => {
     ['historyMax events', 5, 5],
   ])('keeps %s for watches', (_label, historyMax, retained) => {
     const fixture = new Fixture(historyMax === undefined ? {} : { historyMax });
-    for (let i = 0; i <= retained; i += 1) fixture.apply(set(`k${i}`));
+    for (let i = 0; i <= retained; i += 1) fixture.apply(setCommand(`k${i}`));
     const canWatchFrom = (sinceIndex: number): boolean =>
       fixture.machine.store.watch(
         { path: '/1', recursive: true, stream: false, sinceIndex },
@@ -85,7 +93,7 @@ describe('V2Machine snapshots', () => {
     const source = new Fixture();
     source.apply(enableAuthCommand);
     source.apply(clusterVersionCommand('3.5.0'));
-    const chunks = snapshotOf(source.machine);
+    const chunks = takeSnapshot(source.machine);
     const [restoredAtOnce, restoredInSteps] = [new Fixture().machine, new Fixture().machine];
 
     restoredAtOnce.restore(chunks);
@@ -148,7 +156,11 @@ describe('V2Machine cleanup after a large deletion', () => {
     } as V2Request);
     const queueLengths: number[] = [];
 
-    for (const nextRequest of [set('key') as V2Request, request, set('key') as V2Request]) {
+    for (const nextRequest of [
+      setCommand('key') as V2Request,
+      request,
+      setCommand('key') as V2Request,
+    ]) {
       fixture.apply(nextRequest);
       fixture.apply({ kind: 'expire', now: 1 });
       queueLengths.push(deferred.length);

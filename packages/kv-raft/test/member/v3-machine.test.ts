@@ -5,16 +5,16 @@ import type { Entry, NodeId } from '@corral/raft';
 import { describe, expect, it } from 'vitest';
 import { Applier } from '../../src/member/applier.js';
 import { encodeRequest } from '../../src/disk/request-codec.js';
-import { nobody, snapshotOf } from '../support/applying.js';
-import { Counter, add, addSlowly } from '../support/counter.js';
+import { noopListener, takeSnapshot } from '../support/applying.js';
+import { Counter, addCommand, slowAddCommand } from '../support/counter.js';
 import { memberEntry, setEntry } from '../support/entries.js';
-import { cluster, namesPublished } from '../support/test-cluster.js';
+import { startCluster, waitForPublishedNames } from '../support/test-cluster.js';
 import type { TestCluster, TestMember } from '../support/test-cluster.js';
 
 function addEntry(
   index: number,
   amount: number,
-  { term = 1, sequence = index, command = add } = {},
+  { term = 1, sequence = index, command = addCommand } = {},
 ): Entry {
   const id = { session: 7, sequence, low: 1 };
   const data = encodeRequest(id, { kind: 'v3', ...command(amount) });
@@ -26,7 +26,7 @@ describe('a second state machine', () => {
     const v3 = new Counter();
     const results: unknown[] = [];
     const onRequest = (_id: unknown, result: unknown): void => void results.push(result);
-    const applier = new Applier({ ...nobody, onRequest }, { v3 });
+    const applier = new Applier({ ...noopListener, onRequest }, { v3 });
 
     applier.apply(addEntry(1, 5));
     applier.apply(setEntry(2, 'a', 'x'));
@@ -38,13 +38,13 @@ describe('a second state machine', () => {
   });
 
   it('gets its own snapshot section after the v2 section', () => {
-    const applier = new Applier(nobody, { v3: new Counter() });
+    const applier = new Applier(noopListener, { v3: new Counter() });
     for (let i = 1; i <= 20; i += 1) applier.apply(setEntry(i, `key-${i}`, `value ${i}`));
     applier.apply(addEntry(21, 9));
     const v3 = new Counter();
-    const restored = new Applier(nobody, { v3 });
+    const restored = new Applier(noopListener, { v3 });
 
-    restored.restore({ index: 21, term: 1, voters: [] }, snapshotOf(applier));
+    restored.restore({ index: 21, term: 1, voters: [] }, takeSnapshot(applier));
 
     expect(v3.content).toEqual({ total: 9, terms: [1] });
     expect(restored.store.hash()).toBe(applier.store.hash());
@@ -52,7 +52,7 @@ describe('a second state machine', () => {
 
   it('keeps snapshots byte-identical to release 697853d while it is unused', () => {
     const v3 = new Counter();
-    const applier = new Applier(nobody, { v3 });
+    const applier = new Applier(noopListener, { v3 });
     applier.apply(memberEntry(1, 'a1'));
     for (let index = 2; index <= 60; index += 1) {
       const expiration = index % 5 === 0 ? 1e12 : undefined;
@@ -60,7 +60,7 @@ describe('a second state machine', () => {
     }
     const hash = createHash('sha256');
 
-    const chunks = snapshotOf(applier);
+    const chunks = takeSnapshot(applier);
 
     for (const chunk of chunks) hash.update(`${chunk.length}:`).update(chunk);
     const releasedHash = '127b5e68144bfc440d24f047643fe862f92f941de89e7ede6c0f5305038a2a19';
@@ -74,7 +74,7 @@ describe('a second state machine', () => {
     const v3 = new Counter();
     const results: unknown[] = [];
     const onRequest = (_id: unknown, result: unknown): void => void results.push(result);
-    const applier = new Applier({ ...nobody, onRequest }, { v3 });
+    const applier = new Applier({ ...noopListener, onRequest }, { v3 });
     const observe = (): unknown => [
       applier.isBusy,
       applier.appliedIndex,
@@ -83,56 +83,59 @@ describe('a second state machine', () => {
     ];
     applier.apply(addEntry(1, 1));
 
-    applier.apply(addEntry(2, 2, { command: addSlowly }));
+    applier.apply(addEntry(2, 2, { command: slowAddCommand }));
     applier.continue();
     expect(observe()).toEqual([true, 1, 1, [1]]);
     expect(() => applier.apply(addEntry(3, 1))).toThrow('entry 3 cannot follow 1');
     applier.continue();
     expect(observe()).toEqual([false, 2, 3, [1, 3]]);
 
-    applier.apply(addEntry(3, 2, { command: addSlowly }));
-    applier.restore({ index: 2, term: 1, voters: [] }, snapshotOf(applier));
+    applier.apply(addEntry(3, 2, { command: slowAddCommand }));
+    applier.restore({ index: 2, term: 1, voters: [] }, takeSnapshot(applier));
     applier.continue();
     expect(observe()).toEqual([false, 2, 3, [1, 3]]);
   });
 
   it('stops a member that lacks it, with an error that says what to do', () => {
-    const applier = new Applier(nobody, { v3: new Counter() });
+    const applier = new Applier(noopListener, { v3: new Counter() });
     applier.apply(addEntry(1, 1));
-    const v2Applier = new Applier(nobody);
+    const v2Applier = new Applier(noopListener);
 
-    expect(() => v2Applier.restore({ index: 1, term: 1, voters: [] }, snapshotOf(applier))).toThrow(
-      'the snapshot contains v3 data: start a version that serves that API',
-    );
-    expect(() => new Applier(nobody).apply(addEntry(1, 1))).toThrow(
+    expect(() =>
+      v2Applier.restore({ index: 1, term: 1, voters: [] }, takeSnapshot(applier)),
+    ).toThrow('the snapshot contains v3 data: start a version that serves that API');
+    expect(() => new Applier(noopListener).apply(addEntry(1, 1))).toThrow(
       'entry 1 contains v3 data: start a version that serves that API',
     );
   });
 });
 
 describe('a cluster with a second state machine', () => {
-  function startCounterCluster(options = {}): { all: TestCluster; counters: Map<NodeId, Counter> } {
+  function startCounterCluster(options = {}): {
+    cluster: TestCluster;
+    counters: Map<NodeId, Counter>;
+  } {
     const counters = new Map<NodeId, Counter>();
     const makeV3 = (id: NodeId): Counter => {
       const counter = new Counter();
       counters.set(id, counter);
       return counter;
     };
-    return { all: cluster(['a1', 'b2', 'c3'], { makeV3, ...options }), counters };
+    return { cluster: startCluster(['a1', 'b2', 'c3'], { makeV3, ...options }), counters };
   }
 
   const write = (member: TestMember, amount = 1): Promise<unknown> =>
-    member.server.backend.writeV3(add(amount));
+    member.server.backend.writeV3(addCommand(amount));
 
   it('responds on the requesting member, and applies a command only once after the leader dies', async () => {
-    const { all: cluster, counters } = startCounterCluster();
+    const { cluster, counters } = startCounterCluster();
     const leader = await cluster.leader();
-    await namesPublished(cluster, leader);
+    await waitForPublishedNames(cluster, leader);
     const [followerA, followerB] = await cluster.followers();
-    expect(await cluster.outcome(write(followerA, 3))).toEqual({ ok: true, answer: 3 });
+    expect(await cluster.waitFor(write(followerA, 3))).toEqual({ ok: true, answer: 3 });
     // Drop the leader's appends to `followerA`, so that it resends the same commands to the next
     // leader.
-    cluster.network.drops = (message, from, to) =>
+    cluster.network.shouldDrop = (message, from, to) =>
       from === leader.id && to === followerA.id && message.kind === 'append';
     const pendingWrites = [write(followerA), write(followerA), write(followerB)];
     await cluster.until('the second follower has applied the commands', () =>
@@ -140,49 +143,49 @@ describe('a cluster with a second state machine', () => {
     );
 
     await cluster.kill(leader.id);
-    const results = await cluster.outcome(Promise.all(pendingWrites));
+    const results = await cluster.waitFor(Promise.all(pendingWrites));
 
     expect(results).toEqual(
       Array.from(pendingWrites, () => expect.objectContaining({ ok: true }) as unknown),
     );
-    await cluster.outcome(followerA.server.backend.readBarrier());
+    await cluster.waitFor(followerA.server.backend.readBarrier());
     expect(counters.get(followerA.id)?.content.total).toBe(6);
   });
 
   it('keeps its leader during a long command, and responds in log order', async () => {
-    const { all: cluster, counters } = startCounterCluster();
+    const { cluster, counters } = startCounterCluster();
     const leader = await cluster.leader();
     const { backend } = leader.server;
     const { term, commitIndex } = backend.raft;
 
-    const writes = [backend.writeV3(addSlowly(200)), write(leader)];
+    const writes = [backend.writeV3(slowAddCommand(200)), write(leader)];
     await cluster.until('both commands are committed', () =>
       backend.raft.commitIndex >= commitIndex + 2 ? true : undefined,
     );
     const read = backend.readBarrier().then(() => counters.get(leader.id)?.content.total);
-    const results = await cluster.outcome(Promise.all([...writes, read]));
+    const results = await cluster.waitFor(Promise.all([...writes, read]));
 
     expect(results).toEqual([{ ok: true, answer: 200 }, { ok: true, answer: 201 }, 201]);
     expect(backend.raft.term).toBe(term);
   });
 
   it('catches a member up with a snapshot, and restarts from a snapshot', async () => {
-    const { all: cluster, counters } = startCounterCluster({ snapshotCount: 20, keptEntries: 5 });
+    const { cluster, counters } = startCounterCluster({ snapshotCount: 20, keptEntries: 5 });
     const leader = await cluster.leader();
-    await namesPublished(cluster, leader);
+    await waitForPublishedNames(cluster, leader);
     const [laggingMember] = await cluster.followers();
     const storage = await cluster.kill(laggingMember.id);
-    for (let i = 0; i < 50; i += 1) await cluster.outcome(write(leader));
+    for (let i = 0; i < 50; i += 1) await cluster.waitFor(write(leader));
     await cluster.until('a snapshot', () => leader.storage.committed[1]);
 
     const restartedFollower = cluster.start(laggingMember.id, storage);
-    await cluster.outcome(restartedFollower.server.backend.readBarrier());
+    await cluster.waitFor(restartedFollower.server.backend.readBarrier());
     expect(storage.saved.some(({ installed }) => installed !== undefined)).toBe(true);
     expect(counters.get(laggingMember.id)?.content.total).toBe(50);
 
     const restartedLeader = cluster.start(leader.id, await cluster.kill(leader.id));
-    await cluster.outcome(restartedLeader.server.backend.readBarrier());
+    await cluster.waitFor(restartedLeader.server.backend.readBarrier());
     expect(counters.get(leader.id)?.content.total).toBe(50);
-    expect(await cluster.outcome(write(restartedLeader))).toEqual({ ok: true, answer: 51 });
+    expect(await cluster.waitFor(write(restartedLeader))).toEqual({ ok: true, answer: 51 });
   });
 });

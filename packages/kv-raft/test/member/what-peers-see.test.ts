@@ -5,32 +5,37 @@ import { encodeRequest } from '../../src/disk/request-codec.js';
 import { entryLevel } from '../../src/disk/entry-level.js';
 import { publishCommand } from '../../src/member/members.js';
 import { Counter } from '../support/counter.js';
-import { entry, ofV3, removal, setEntry } from '../support/entries.js';
-import { LoneMember, firstMembers } from '../support/lone-member.js';
-import { set, turns } from '../support/test-cluster.js';
+import { entry, counterEntry, removalEntry, setEntry } from '../support/entries.js';
+import { MemberHarness, bootstrapEntries } from '../support/lone-member.js';
+import { setCommand, runEventLoop } from '../support/test-cluster.js';
 
 const publishEntry = {
   ...entry(4, 1),
   data: encodeRequest(
     { session: 7, sequence: 1, low: 1 },
-    publishCommand({ id: 'c3', name: 'c', clientUrls: [], understands: { level: 1, version: '' } }),
+    publishCommand({
+      id: 'c3',
+      name: 'c',
+      clientUrls: [],
+      capabilities: { level: 1, version: '' },
+    }),
   ),
 };
 /** Returns the peers that are marked as started in the latest peer list. */
-function startedPeerIds(member: LoneMember): string[] {
-  return (member.peers.at(-1) ?? []).filter((peer) => peer.hasStarted).map(({ id }) => id);
+function startedPeerIds(member: MemberHarness): string[] {
+  return (member.peerLists.at(-1) ?? []).filter((peer) => peer.hasStarted).map(({ id }) => id);
 }
 
 describe('peer events reported to the core', () => {
   it('reports connects, disconnects and the result of sending a snapshot', async () => {
-    const member = new LoneMember();
+    const member = new MemberHarness();
 
-    await member.up('b2');
-    await member.down('b2');
+    await member.connectPeer('b2');
+    await member.disconnectPeer('b2');
     member.server.onSnapshotSent('c3', true);
     member.server.onSnapshotSent('c3', false);
 
-    expect(member.told()).toEqual([
+    expect(member.takeCoreReports()).toEqual([
       'b2 is reachable',
       'b2 is unreachable',
       'the snapshot for c3 arrived',
@@ -39,12 +44,12 @@ describe('peer events reported to the core', () => {
   });
 
   it('treats chunks of a large message as heartbeats', async () => {
-    const member = new LoneMember();
-    await member.follows();
+    const member = new MemberHarness();
+    await member.becomeFollower();
     for (let i = 0; i < 40; i += 1) {
       await member.clock.advance(100);
       member.server.onPart('b2');
-      await turns(2);
+      await runEventLoop(2);
     }
 
     expect(member.server.backend.raft.leaderId).toBe('b2');
@@ -53,28 +58,31 @@ describe('peer events reported to the core', () => {
 
 describe('updates to the transport', () => {
   it('marks a peer as started by an unapplied publish entry, from disk or from the leader', async () => {
-    const restarted = new LoneMember({}, [...firstMembers, publishEntry]);
-    const member = new LoneMember();
-    await member.follows();
+    const restarted = new MemberHarness({}, [...bootstrapEntries, publishEntry]);
+    const member = new MemberHarness();
+    await member.becomeFollower();
     const before = startedPeerIds(member);
-    await member.gets([publishEntry]);
-    const peerListCount = member.peers.length;
-    await member.gets([setEntry(5, 'key', 'x')]);
+    await member.receiveEntries([publishEntry]);
+    const peerListCount = member.peerLists.length;
+    await member.receiveEntries([setEntry(5, 'key', 'x')]);
 
     expect([startedPeerIds(restarted), before, startedPeerIds(member)]).toEqual([
       ['c3'],
       [],
       ['c3'],
     ]);
-    expect(member.peers).toHaveLength(peerListCount);
+    expect(member.peerLists).toHaveLength(peerListCount);
   });
 
   it('requires the v3 level of peers before a v3 entry is applied', async () => {
-    const restarted = new LoneMember({ v3: new Counter() }, [...firstMembers, ofV3(4)]);
-    const member = new LoneMember({ v3: new Counter() });
-    await member.follows();
+    const restarted = new MemberHarness({ v3: new Counter() }, [
+      ...bootstrapEntries,
+      counterEntry(4),
+    ]);
+    const member = new MemberHarness({ v3: new Counter() });
+    await member.becomeFollower();
     const before = [...member.levels];
-    await member.gets([ofV3(4)]);
+    await member.receiveEntries([counterEntry(4)]);
 
     expect([restarted.levels, before, member.levels]).toEqual([
       [entryLevel.v3],
@@ -84,11 +92,11 @@ describe('updates to the transport', () => {
   });
 
   it('keeps a removed peer for one election timeout without dialing it, and marks it as removed', async () => {
-    const member = new LoneMember();
-    await member.follows();
-    await member.gets([removal(4, 'c3')], 4);
+    const member = new MemberHarness();
+    await member.becomeFollower();
+    await member.receiveEntries([removalEntry(4, 'c3')], 4);
     const currentPeers = () =>
-      member.peers.at(-1)?.map(({ id, peerUrls }) => `${id} ${peerUrls.join()}`);
+      member.peerLists.at(-1)?.map(({ id, peerUrls }) => `${id} ${peerUrls.join()}`);
     const peerLists = [currentPeers()];
     await member.clock.advance(999);
     peerLists.push(currentPeers());
@@ -101,18 +109,18 @@ describe('updates to the transport', () => {
   });
 
   it('omits the member itself from the peer list when it is removed', async () => {
-    const member = new LoneMember();
-    await member.follows();
-    await member.gets([removal(4, 'a1')], 4);
+    const member = new MemberHarness();
+    await member.becomeFollower();
+    await member.receiveEntries([removalEntry(4, 'a1')], 4);
 
-    expect(member.peers.at(-1)?.map(({ id }) => id)).toEqual(['b2', 'c3']);
+    expect(member.peerLists.at(-1)?.map(({ id }) => id)).toEqual(['b2', 'c3']);
     expect(member.removed).toEqual(['a1']);
   });
 
   it('closes the transport and cancels all timers on close', async () => {
-    const member = new LoneMember();
-    await member.follows();
-    await member.gets([removal(4, 'c3')], 4);
+    const member = new MemberHarness();
+    await member.becomeFollower();
+    await member.receiveEntries([removalEntry(4, 'c3')], 4);
 
     await member.server.close();
 
@@ -122,43 +130,43 @@ describe('updates to the transport', () => {
 
 describe('a write on a follower', () => {
   it('is sent to a new leader immediately, even while the disk is blocked', async () => {
-    const member = new LoneMember();
-    await member.follows();
-    void member.server.backend.write(set('key'));
-    await turns();
-    const firstProposals = member.take('propose');
+    const member = new MemberHarness();
+    await member.becomeFollower();
+    void member.server.backend.write(setCommand('key'));
+    await runEventLoop();
+    const firstProposals = member.takeSent('propose');
     member.storage.hold();
-    await member.hears({ kind: 'heartbeat', from: 'c3', term: 6, readRound: 0, commit: 0 });
+    await member.receive({ kind: 'heartbeat', from: 'c3', term: 6, readRound: 0, commit: 0 });
 
     expect(firstProposals.map(({ to }) => to)).toEqual(['b2']);
-    expect(member.take('propose').map(({ to }) => to)).toEqual(['c3']);
+    expect(member.takeSent('propose').map(({ to }) => to)).toEqual(['c3']);
   });
 
   it('is resent after the leader disconnects, but not after another peer does', async () => {
-    const member = new LoneMember();
-    await member.follows();
-    void member.server.backend.write(set('key'));
-    await turns();
-    const firstProposals = member.take('propose');
-    await member.down('c3');
-    const afterOtherPeerDown = member.take('propose');
-    await member.down('b2');
-    await member.up('b2');
+    const member = new MemberHarness();
+    await member.becomeFollower();
+    void member.server.backend.write(setCommand('key'));
+    await runEventLoop();
+    const firstProposals = member.takeSent('propose');
+    await member.disconnectPeer('c3');
+    const afterOtherPeerDown = member.takeSent('propose');
+    await member.disconnectPeer('b2');
+    await member.connectPeer('b2');
 
     expect([
       firstProposals.length,
       afterOtherPeerDown.length,
-      member.take('propose').length,
+      member.takeSent('propose').length,
     ]).toEqual([1, 0, 1]);
   });
 
   it('is resent after two election timeouts, and a ReadIndex request after one', async () => {
-    const member = new LoneMember();
-    await member.follows();
+    const member = new MemberHarness();
+    await member.becomeFollower();
     const sendWriteAndRead = async (): Promise<void> => {
-      void member.server.backend.write(set('key'));
+      void member.server.backend.write(setCommand('key'));
       void member.server.backend.readBarrier();
-      await turns();
+      await runEventLoop();
     };
     await sendWriteAndRead();
     await member.clock.advance(1);
@@ -168,10 +176,10 @@ describe('a write on a follower', () => {
     for (let ms = 1; ms < 2_200; ms += 1) {
       await member.clock.advance(1);
       if (ms % 100 > 1) continue;
-      await member.hears({ kind: 'heartbeat', term: 5, readRound: 0, commit: 0 });
+      await member.receive({ kind: 'heartbeat', term: 5, readRound: 0, commit: 0 });
       for (const message of member.sent.splice(0)) {
-        if (message.kind === 'propose') writes.push(message.at);
-        if (message.kind === 'readIndex') reads.push(message.at);
+        if (message.kind === 'propose') writes.push(message.time);
+        if (message.kind === 'readIndex') reads.push(message.time);
       }
     }
 

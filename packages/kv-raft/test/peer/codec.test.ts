@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { decodeHostMessage, decodeMessage } from '../../src/peer/codec.js';
-import { codeOf } from '../support/code-of.js';
+import { thrownErrorCode } from '../support/code-of.js';
 
 it('decodes a random frame of any type or throws a coded error', () => {
   const allowedCodes = ['E_PEER_FRAME', 'E_ENTRY_BLOCK', 'no error'];
@@ -11,8 +11,8 @@ it('decodes a random frame of any type or throws a coded error', () => {
       const payload = Buffer.from(bytes);
       const link = { from: 'a', to: 'b' };
 
-      expect(allowedCodes).toContain(codeOf(() => decodeMessage(type, payload, link)));
-      expect(allowedCodes).toContain(codeOf(() => decodeHostMessage(type, payload)));
+      expect(allowedCodes).toContain(thrownErrorCode(() => decodeMessage(type, payload, link)));
+      expect(allowedCodes).toContain(thrownErrorCode(() => decodeHostMessage(type, payload)));
     }),
     { numRuns: 1_000 },
   );

@@ -9,7 +9,7 @@ import {
   dialRaw,
   frame,
   helloAccepted,
-  helloAcceptedAt,
+  helloAcceptedWithClock,
   helloBytes,
   listenRaw,
 } from '../support/raw-peer.js';
@@ -22,7 +22,7 @@ describe('an incoming handshake', () => {
 
     raw.socket.write(helloBytes({}));
 
-    expect(await raw.answer()).toEqual({ ok: true });
+    expect(await raw.helloResponse()).toEqual({ ok: true });
     await a.events.until('up b');
     expect(a.transport.connected('b')).toBe(true);
   });
@@ -44,7 +44,7 @@ describe('an incoming handshake', () => {
 
     raw.socket.write(helloBytes(hello));
 
-    expect(await raw.answer()).toEqual({ ok: false, reason, message });
+    expect(await raw.helloResponse()).toEqual({ ok: false, reason, message });
     await raw.closed;
     expect(a.events.lines).toEqual([]);
     expect(a.log.lines.map(({ level, fields }) => [level, fields['reason']])).toEqual([
@@ -74,7 +74,7 @@ describe('an incoming handshake', () => {
       await new Promise((resolve) => setImmediate(resolve));
     }
 
-    expect(await raw.answer()).toEqual({ ok: true });
+    expect(await raw.helloResponse()).toEqual({ ok: true });
   });
 
   it('delivers frames that arrive together with the hello', async () => {
@@ -98,10 +98,10 @@ describe('the clock check in an outgoing handshake', () => {
    * and shifted by `offsetMs`. Returns the log lines.
    */
   async function collectWarnings(options: {
-    lateMs: number;
-    offMs: number;
+    delayMs: number;
+    offsetMs: number;
   }): Promise<readonly unknown[]> {
-    const { lateMs: delayMs, offMs: offsetMs } = options;
+    const { delayMs, offsetMs } = options;
     const clock = new ManualClock({ wallTime: Date.parse('2026-01-01T00:00:00Z') });
     const a = await startPeer('a', { clock });
     const b = await listenRaw();
@@ -111,7 +111,7 @@ describe('the clock check in an outgoing handshake', () => {
     clock.stepWallTime(delayMs / 2);
     const peerWallTime = clock.wallTime() + offsetMs;
     clock.stepWallTime(delayMs / 2);
-    connection.socket.write(helloAcceptedAt(peerWallTime));
+    connection.socket.write(helloAcceptedWithClock(peerWallTime));
     await a.events.until('up b');
     return a.log.lines.map(({ level, message, fields }) => [level, message, fields]);
   }
@@ -119,7 +119,7 @@ describe('the clock check in an outgoing handshake', () => {
   it.each([0, 400, 60_000])(
     'does not warn when the clocks agree and the response takes %i ms',
     async (delayMs) => {
-      expect(await collectWarnings({ lateMs: delayMs, offMs: 0 })).toEqual([]);
+      expect(await collectWarnings({ delayMs, offsetMs: 0 })).toEqual([]);
     },
   );
 
@@ -130,7 +130,7 @@ describe('the clock check in an outgoing handshake', () => {
   ])(
     'warns only if the clocks differ by more than a second (%i ms)',
     async (offsetMs, differenceMs) => {
-      expect(await collectWarnings({ lateMs: 0, offMs: offsetMs })).toEqual(
+      expect(await collectWarnings({ delayMs: 0, offsetMs })).toEqual(
         differenceMs === undefined ? [] : [['warn', warning, { peer: 'b', differenceMs }]],
       );
     },
@@ -287,13 +287,13 @@ describe('a connected peer', () => {
     const b = await listenRaw();
     a.transport.setPeers([{ id: 'b', peerUrls: [b.url] }]);
     const current = await b.connection(0);
-    current.socket.write(frame(frameType.helloAnswer, Buffer.from('{"ok":true,"gaveUp":7}')));
+    current.socket.write(frame(frameType.helloResponse, Buffer.from('{"ok":true,"gaveUp":7}')));
     await a.events.until('up b');
 
     const abandoned = await dialRaw(a.port);
     abandoned.socket.write(helloBytes({ dial: 7 }));
 
-    expect(await abandoned.answer()).toMatchObject({ ok: false, reason: 'simultaneous' });
+    expect(await abandoned.helloResponse()).toMatchObject({ ok: false, reason: 'simultaneous' });
     expect(a.events.lines).toEqual(['up b']);
     expect(current.socket.destroyed).toBe(false);
   });
@@ -312,7 +312,7 @@ describe('a connected peer', () => {
     const incoming = await dialRaw(b.port);
     incoming.socket.write(helloBytes({ from: 'a', to: 'b' }));
 
-    expect(await incoming.answer()).toEqual({ ok: true, gaveUp: Number(dial) });
+    expect(await incoming.helloResponse()).toEqual({ ok: true, gaveUp: Number(dial) });
     await outgoing.closed;
   });
 
@@ -368,10 +368,10 @@ describe('a peer whose entry level is too low', () => {
     await a.events.until('down b lost');
     const outdated = await dialRaw(a.port);
     outdated.socket.write(helloBytes({}));
-    expect(await outdated.answer()).toEqual({ ok: false, reason: 'protocol', message });
+    expect(await outdated.helloResponse()).toEqual({ ok: false, reason: 'protocol', message });
     const newer = await dialRaw(a.port);
     newer.socket.write(helloBytes({ level: 2 }));
-    expect(await newer.answer()).toMatchObject({ ok: true, level: 2 });
+    expect(await newer.helloResponse()).toMatchObject({ ok: true, level: 2 });
   });
 
   it('is not connected when this member dials it', async () => {

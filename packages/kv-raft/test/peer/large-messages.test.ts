@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { frameType } from '../../src/peer/codec.js';
 import { dialRaw, frame, helloBytes } from '../support/raw-peer.js';
 import { startPeer } from '../support/real-peers.js';
-import { cluster, tickMs, turns } from '../support/test-cluster.js';
+import { startCluster, tickMs, runEventLoop } from '../support/test-cluster.js';
 
 it('reports a large message before it has arrived completely', async () => {
   const a = await startPeer('a');
@@ -19,11 +19,11 @@ it('reports a large message before it has arrived completely', async () => {
 });
 
 it('keeps the leader when only chunks of large messages arrive, in both directions', async () => {
-  const cluster = cluster();
+  const cluster = startCluster();
   const leader = await cluster.leader();
   const { term } = leader.server.backend.raft;
   const followers = await cluster.followers();
-  cluster.network.drops = () => true;
+  cluster.network.shouldDrop = () => true;
 
   for (let ticks = 0; ticks < 50; ticks += 1) {
     for (const follower of followers) {
@@ -31,7 +31,7 @@ it('keeps the leader when only chunks of large messages arrive, in both directio
       leader.server.onPart(follower.id);
     }
     await cluster.clock.advance(tickMs);
-    await turns(2);
+    await runEventLoop(2);
   }
 
   const raftStates = [...cluster.members.values()].map(({ server }) => server.backend.raft);

@@ -3,7 +3,7 @@ import { Duplex } from 'node:stream';
 import { systemClock } from '@corral/kit';
 import { expect, it, onTestFinished } from 'vitest';
 import { frameType } from '../../src/peer/codec.js';
-import { frameHeadBytes } from '../../src/peer/frame.js';
+import { frameHeaderBytes } from '../../src/peer/frame.js';
 import { Link } from '../../src/peer/link.js';
 
 it('sends all frames of one event-loop iteration in a single write', async () => {
@@ -22,7 +22,7 @@ it('sends all frames of one event-loop iteration in a single write', async () =>
     silenceMs: 60_000,
     pingMs: 60_000,
     onFrame: noop,
-    onPart: noop,
+    onPartialFrame: noop,
     onClose: noop,
   });
   onTestFinished(() => link.destroy('the test is over'));
@@ -31,5 +31,5 @@ it('sends all frames of one event-loop iteration in a single write', async () =>
   link.send([{ type: frameType.ping, parts: [] }]);
   await new Promise(setImmediate);
 
-  expect(writes).toEqual([2 * frameHeadBytes]);
+  expect(writes).toEqual([2 * frameHeaderBytes]);
 });

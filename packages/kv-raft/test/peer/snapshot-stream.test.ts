@@ -4,7 +4,7 @@ import { EventEmitter } from 'node:events';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { frameType } from '../../src/peer/codec.js';
 import { dialRaw, frame, helloBytes, listenRaw } from '../support/raw-peer.js';
-import { introduce, startPeer } from '../support/real-peers.js';
+import { connectPeers, startPeer } from '../support/real-peers.js';
 import type { RealPeer } from '../support/real-peers.js';
 
 const meta = { index: 40, term: 2, voters: ['a', 'b'] };
@@ -12,7 +12,7 @@ const message = { kind: 'snapshot', from: 'a', to: 'b', term: 3, meta } as const
 
 async function startPair(): Promise<readonly [RealPeer, RealPeer]> {
   const peers = [await startPeer('a'), await startPeer('b')] as const;
-  introduce(peers);
+  connectPeers(peers);
   await Promise.all([peers[0].events.until('up b'), peers[1].events.until('up a')]);
   return peers;
 }
@@ -121,7 +121,7 @@ describe('receiving a snapshot', () => {
     const raw = await dialRaw(a.port);
     raw.socket.write(helloBytes(offer));
     raw.socket.write(frame(frameType.snapshotChunk, Buffer.from('one')));
-    await raw.answer();
+    await raw.helloResponse();
 
     raw.socket.end();
     await raw.closed;
@@ -160,7 +160,7 @@ describe('receiving a snapshot', () => {
     await raw.closed;
 
     expect(raw.frames.map(({ type }) => type)).toEqual([
-      frameType.helloAnswer,
+      frameType.helloResponse,
       frameType.snapshotStored,
     ]);
     expect(a.snapshots.text(40)).toBe('one');
@@ -169,6 +169,6 @@ describe('receiving a snapshot', () => {
 
 /** Waits until the peer has abandoned a partial snapshot, and checks that no writer is still open. */
 async function expectSnapshotAbandoned(peer: RealPeer): Promise<void> {
-  await expect.poll(() => peer.snapshots.abandoned, { timeout: 10_000 }).toBeGreaterThan(0);
-  expect(peer.snapshots.open).toBe(0);
+  await expect.poll(() => peer.snapshots.abandonedWriters, { timeout: 10_000 }).toBeGreaterThan(0);
+  expect(peer.snapshots.openWriters).toBe(0);
 }

@@ -21,7 +21,7 @@ describe('peers with unknown IDs', () => {
 
     for (let i = 0; i < 100; i += 1) {
       const raw = await sendHello(a.port, `x${i}`);
-      expect(await raw.answer()).toEqual({ ok: true });
+      expect(await raw.helloResponse()).toEqual({ ok: true });
       raw.socket.destroy();
       await a.events.until(`down x${i} lost`);
     }
@@ -34,24 +34,24 @@ describe('peers with unknown IDs', () => {
     a.transport.setPeers([{ id: 'b', peerUrls: [] }]);
     const unknownPeers = [];
     for (let i = 0; i < 32; i += 1) unknownPeers.push(await sendHello(a.port, `x${i}`));
-    await Promise.all(unknownPeers.map((connection) => connection.answer()));
+    await Promise.all(unknownPeers.map((connection) => connection.helloResponse()));
 
     const rejected = await sendHello(a.port, 'one-more');
     const member = await sendHello(a.port, 'b');
     const reconnected = await sendHello(a.port, 'x7');
 
-    expect(await rejected.answer()).toEqual({
+    expect(await rejected.helloResponse()).toEqual({
       ok: false,
       reason: 'crowded',
       message: '32 unknown members are already connected',
     });
-    expect([await member.answer(), await reconnected.answer()]).toEqual([
+    expect([await member.helloResponse(), await reconnected.helloResponse()]).toEqual([
       { ok: true },
       { ok: true },
     ]);
     unknownPeers[0]!.socket.destroy();
     await a.events.until('down x0 lost');
-    expect(await (await sendHello(a.port, 'one-more')).answer()).toEqual({ ok: true });
+    expect(await (await sendHello(a.port, 'one-more')).helloResponse()).toEqual({ ok: true });
   });
 });
 
@@ -66,7 +66,7 @@ describe('idle connections', () => {
     await Promise.all(silent.slice(0, 51).map(({ closed }) => closed));
     const secondMember = await sendHello(a.port, 'c');
 
-    expect(await secondMember.answer()).toEqual({ ok: true });
+    expect(await secondMember.helloResponse()).toEqual({ ok: true });
     expect(silent.filter(({ socket }) => !socket.destroyed).length).toBeLessThanOrEqual(99);
     expect([member.socket.destroyed, a.transport.connected('b')]).toEqual([false, true]);
   });
@@ -109,7 +109,7 @@ describe('HTTP on the peer port', () => {
 
     const member = await sendHello(a.port, 'b');
 
-    expect(await member.answer()).toEqual({ ok: true });
+    expect(await member.helloResponse()).toEqual({ ok: true });
     await poll(() => (a.transport.connected('b') ? true : undefined), {
       what: 'b',
       timeoutMs: 5_000,

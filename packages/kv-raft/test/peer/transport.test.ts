@@ -1,12 +1,12 @@
 import { describeTransport } from './transport.contract.js';
 import { MemoryNetwork } from '../support/memory-network.js';
 import { MemorySnapshots } from '../support/memory-snapshots.js';
-import { introduce, startPeer } from '../support/real-peers.js';
+import { connectPeers, startPeer } from '../support/real-peers.js';
 import { RecordingEvents } from '../support/recording-events.js';
 
 describeTransport('sockets', async (ids) => {
   const peers = await Promise.all(ids.map((id) => startPeer(id)));
-  introduce(peers);
+  connectPeers(peers);
   return peers;
 });
 

@@ -7,25 +7,25 @@ import { silentLogger, systemClock } from '@corral/kit';
 import { runBackup } from '../../src/backup/backup-command.js';
 import { lockDataDir, openMember } from '../../src/disk/data-dir.js';
 import { planCluster, spawnEtcd2 } from '../support/etcd2.js';
-import { form, get, membersOf, parsed } from '../support/exchange.js';
-import { settled, temporaryDirectory } from '../support/member.js';
-import { ownEtcdctl, run } from '../support/programs.js';
-import type { Ran } from '../support/programs.js';
+import { sendForm, get, listMembers, parseV2Response } from '../support/exchange.js';
+import { waitForStartup, temporaryDirectory } from '../support/member.js';
+import { corralEtcdctl, run } from '../support/programs.js';
+import type { RunResult } from '../support/programs.js';
 
-function runEtcdctlBackup(...args: string[]): Promise<Ran> {
+function runEtcdctlBackup(...args: string[]): Promise<RunResult> {
   return etcdctl('http://127.0.0.1:1', 'backup', ...args);
 }
 
-function etcdctl(endpoints: string, ...args: string[]): Promise<Ran> {
-  return run(ownEtcdctl, args, { ETCDCTL_ENDPOINTS: endpoints });
+function etcdctl(endpoints: string, ...args: string[]): Promise<RunResult> {
+  return run(corralEtcdctl, args, { ETCDCTL_ENDPOINTS: endpoints });
 }
 
 it('backs up a running member with etcdctl, without disturbing it', async () => {
   await using directory = await temporaryDirectory();
   const [plan] = await planCluster(directory.path, ['one']);
-  await using etcd2 = spawnEtcd2(plan!.words);
-  await settled(plan!.url);
-  await form(plan!.url, 'PUT', '/v2/keys/kept', 'value=safe');
+  await using etcd2 = spawnEtcd2(plan!.args);
+  await waitForStartup(plan!.url);
+  await sendForm(plan!.url, 'PUT', '/v2/keys/kept', 'value=safe');
   const backupDir = join(directory.path, 'copy');
 
   const result = await runEtcdctlBackup(
@@ -34,7 +34,7 @@ it('backs up a running member with etcdctl, without disturbing it', async () => 
     '--backup-dir',
     backupDir,
   );
-  const putResponse = await form(plan!.url, 'PUT', '/v2/keys/later', 'value=1');
+  const putResponse = await sendForm(plan!.url, 'PUT', '/v2/keys/later', 'value=1');
   const getResponse = await get(plan!.url, '/v2/keys/kept?quorum=true');
 
   expect([result.code, result.stdout]).toEqual([0, '']);
@@ -65,19 +65,19 @@ describe('a backup of one of three members', () => {
     directory = await temporaryDirectory();
     const plan = await planCluster(directory.path, ['log', 'snapshot', 'third']);
     const frequentSnapshotArgs = ['--snapshot-count', '5'];
-    const members = plan.map(({ name, words: args }) =>
+    const members = plan.map(({ name, args }) =>
       spawnEtcd2([...args, ...(name === 'snapshot' ? frequentSnapshotArgs : [])]),
     );
     const { url } = plan[0]!;
     try {
-      await Promise.all(plan.map((member) => settled(member.url)));
+      await Promise.all(plan.map((member) => waitForStartup(member.url)));
       originalIds.push(...(await listMemberIds(url)));
-      for (let i = 0; i < 20; i += 1) await form(url, 'PUT', `/v2/keys/k${i}`, 'value=v');
+      for (let i = 0; i < 20; i += 1) await sendForm(url, 'PUT', `/v2/keys/k${i}`, 'value=v');
       for (const [i, name] of ['log', 'snapshot'].entries()) {
         // Applied entries may not all be on disk until the member has stopped.
         await get(plan[i]!.url, '/v2/keys/k19?quorum=true');
         members[i]!.child.kill('SIGTERM');
-        await members[i]!.ended();
+        await members[i]!.waitForExit();
         await runEtcdctlBackup(
           '--data-dir',
           join(directory.path, name),
@@ -102,11 +102,12 @@ describe('a backup of one of three members', () => {
         `copy-${name}`,
         `new-${name}`,
       ]);
-      const args = restoredPlan!.words.slice(0, -2);
+      const args = restoredPlan!.args.slice(0, -2);
       await using restored = spawnEtcd2([...args, '--force-new-cluster']);
-      await restored.logged('ready to serve');
-      await settled(restoredPlan!.url);
-      const keys = parsed(await get(restoredPlan!.url, '/v2/keys?quorum=true')).node?.nodes ?? [];
+      await restored.waitForLog('ready to serve');
+      await waitForStartup(restoredPlan!.url);
+      const keys =
+        parseV2Response(await get(restoredPlan!.url, '/v2/keys?quorum=true')).node?.nodes ?? [];
       const [id = '', ...otherIds] = await listMemberIds(restoredPlan!.url);
       const updateResult = await etcdctl(
         restoredPlan!.url,
@@ -124,13 +125,13 @@ describe('a backup of one of three members', () => {
       );
       const cluster = /ETCD_INITIAL_CLUSTER="([^"]+)"/.exec(addResult.stdout)?.[1] ?? '';
       await using joiner = spawnEtcd2([
-        ...joinerPlan!.words.slice(0, -2),
+        ...joinerPlan!.args.slice(0, -2),
         '--initial-cluster',
         cluster,
         '--initial-cluster-state',
         'existing',
       ]);
-      await joiner.logged('ready to serve');
+      await joiner.waitForLog('ready to serve');
       const readOnJoiner = await get(joinerPlan!.url, '/v2/keys/k7?quorum=true');
 
       expect(snapshots).toHaveLength(snapshotCount);
@@ -146,7 +147,7 @@ describe('a backup of one of three members', () => {
 });
 
 async function listMemberIds(url: string): Promise<string[]> {
-  return (await membersOf(url)).map(({ id }) => id);
+  return (await listMembers(url)).map(({ id }) => id);
 }
 
 it.each([
@@ -169,7 +170,7 @@ it('exits with 2 and prints the usage when etcd2 backup gets an invalid argument
   await using etcd2 = spawnEtcd2(['backup', '--data', '/d']);
   let extraArgStderr = '';
 
-  expect(await etcd2.ended()).toBe(2);
+  expect(await etcd2.waitForExit()).toBe(2);
   expect(await runBackup(['now'], (text) => (extraArgStderr += text))).toBe(2);
   expect(etcd2.stderr()).toBe(
     'flag provided but not defined: -data\nusage: etcd2 backup --data-dir DIR --wal-dir DIR ' +

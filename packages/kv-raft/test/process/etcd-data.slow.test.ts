@@ -3,27 +3,27 @@ import { renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { planCluster, spawnEtcd2 } from '../support/etcd2.js';
-import { layFixture, served } from '../support/etcd-data.js';
-import { exchange, membersOf } from '../support/exchange.js';
+import { unpackFixture, readV2State } from '../support/etcd-data.js';
+import { exchange, listMembers } from '../support/exchange.js';
 import { EtcdLogWriter, memberChange } from '../support/etcd-files.js';
-import { settled, temporaryDirectory } from '../support/member.js';
-import { ownEtcdctl, run } from '../support/programs.js';
+import { waitForStartup, temporaryDirectory } from '../support/member.js';
+import { corralEtcdctl, run } from '../support/programs.js';
 
 it('serves a real etcd’s data from a sibling directory, and backs it up with etcdctl', async () => {
   await using directory = await temporaryDirectory();
   const [plan, restorePlan] = await planCluster(directory.path, ['one', 'two']);
   const dataDir = join(directory.path, 'one');
-  const before = layFixture(dataDir);
-  await using etcd2 = spawnEtcd2(plan!.words);
-  await settled(plan!.url);
+  const before = unpackFixture(dataDir);
+  await using etcd2 = spawnEtcd2(plan!.args);
+  await waitForStartup(plan!.url);
 
-  const importLog = await etcd2.logged('imported the keys, users and roles of a real etcd 3.4');
-  const after = await served(plan!.url);
+  const importLog = await etcd2.waitForLog('imported the keys, users and roles of a real etcd 3.4');
+  const after = await readV2State(plan!.url);
   const args = ['backup', '--data-dir', dataDir, '--backup-dir', join(directory.path, 'two')];
-  expect(await run(ownEtcdctl, args)).toMatchObject({ code: 0 });
-  await using restored = spawnEtcd2([...restorePlan!.words, '--force-new-cluster']);
-  await settled(restorePlan!.url);
-  const restoredData = await served(restorePlan!.url);
+  expect(await run(corralEtcdctl, args)).toMatchObject({ code: 0 });
+  await using restored = spawnEtcd2([...restorePlan!.args, '--force-new-cluster']);
+  await waitForStartup(restorePlan!.url);
+  const restoredData = await readV2State(restorePlan!.url);
 
   expect(importLog.msg).toContain(`${dataDir}.corral`);
   expect(after.tree).toEqual(before.tree);
@@ -39,28 +39,28 @@ it('logs a removed member’s imported directories, not those of the real etcd',
   writer.entries([{ type: 1, data: memberChange(0, 1n, firstPlan!.peerUrl) }]);
   writer.write(dataDir);
   renameSync(join(dataDir, 'member', 'wal'), walDir);
-  await using removedMember = spawnEtcd2([...firstPlan!.words, '-wal-dir', walDir]);
-  await removedMember.logged('published');
-  const [member] = await membersOf(firstPlan!.url);
+  await using removedMember = spawnEtcd2([...firstPlan!.args, '-wal-dir', walDir]);
+  await removedMember.waitForLog('published');
+  const [member] = await listMembers(firstPlan!.url);
   const headers = { 'Content-Type': 'application/json' };
   const body = JSON.stringify({ peerURLs: [secondPlan!.peerUrl] });
   await exchange(firstPlan!.url, { method: 'POST', path: '/v2/members', headers, body });
   await using secondMember = spawnEtcd2([
-    ...secondPlan!.words,
+    ...secondPlan!.args,
     '-initial-cluster-state',
     'existing',
   ]);
-  await secondMember.logged('published');
+  await secondMember.waitForLog('published');
 
   const removeRequest = { method: 'DELETE', path: `/v2/members/${member!.id}` };
   const response = await exchange(secondPlan!.url, removeRequest);
 
   expect([response.status, response.body]).toEqual([204, '']);
-  expect(await removedMember.logged('the data-dir used by this member')).toMatchObject({
+  expect(await removedMember.waitForLog('the data-dir used by this member')).toMatchObject({
     dataDir: `${dataDir}.corral`,
     walDir: `${walDir}.corral`,
   });
-  await removedMember.logged(
+  await removedMember.waitForLog(
     `use a different data-dir for a new member: ${dataDir} contains the data of`,
   );
 });

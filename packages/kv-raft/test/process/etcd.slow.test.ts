@@ -8,7 +8,7 @@ import { spawnEtcd2 } from '../support/etcd2.js';
 import type { Etcd2 } from '../support/etcd2.js';
 import { exchange, get } from '../support/exchange.js';
 import { temporaryDirectory } from '../support/member.js';
-import { temporaryFolder } from '../support/temporary-folder.js';
+import { createTestDir } from '../support/temporary-folder.js';
 import { V3Client } from '../support/v3-client.js';
 
 const program = join(import.meta.dirname, '../../bin/etcd.js');
@@ -40,7 +40,7 @@ describe('etcd with a configuration file', () => {
     ];
     writeFileSync(file, `${settings.join('\n')}\n`);
     server = spawnEtcd('--config-file', file);
-    await server.logged('enabled capabilities for version 3.6');
+    await server.waitForLog('enabled capabilities for version 3.6');
   });
 
   afterAll(async () => {
@@ -105,11 +105,11 @@ describe('etcd startup errors', () => {
     ['UTF-16BE', Buffer.from(`\uFEFF${yaml}`, 'utf16le').swap16()],
     ['CR line endings', Buffer.from(yaml.replaceAll('\n', '\r'))],
   ])('parses a configuration file with %s up to its last setting', async (_scenario, bytes) => {
-    const file = join(temporaryFolder(), 'etcd.yml');
+    const file = join(createTestDir(), 'etcd.yml');
     writeFileSync(file, bytes);
     await using server = spawnEtcd('--config-file', file);
 
-    expect(await server.ended()).toBe(1);
+    expect(await server.waitForExit()).toBe(1);
     expect(server.stderr()).toContain('-bcrypt-cost=99 is invalid');
   });
 
@@ -126,7 +126,7 @@ describe('etcd startup errors', () => {
   ])('exits with an explanation for %j', async (args, code, message) => {
     await using server = spawnEtcd(...args);
 
-    expect(await server.ended()).toBe(code);
+    expect(await server.waitForExit()).toBe(code);
     expect(server.stderr()).toContain(message);
   });
 });

@@ -7,14 +7,14 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { etcd2Bin, planCluster, spawnEtcd2 } from '../support/etcd2.js';
 import type { Etcd2 } from '../support/etcd2.js';
-import { exchange, form, get, membersOf, parsed } from '../support/exchange.js';
-import { settled, singleMemberWords, temporaryDirectory } from '../support/member.js';
+import { exchange, sendForm, get, listMembers, parseV2Response } from '../support/exchange.js';
+import { waitForStartup, singleMemberArgs, temporaryDirectory } from '../support/member.js';
 
 describe('etcd2 startup errors', () => {
   it('exits with 2 and suggests the right name for a misspelled flag', async () => {
     await using etcd2 = spawnEtcd2(['-listen-client-url', 'http://127.0.0.1:0']);
 
-    expect(await etcd2.ended()).toBe(2);
+    expect(await etcd2.waitForExit()).toBe(2);
     expect(etcd2.stderr().split('\n')[0]).toBe(
       'flag provided but not defined: -listen-client-url. Did you mean -listen-client-urls?',
     );
@@ -24,7 +24,7 @@ describe('etcd2 startup errors', () => {
   it('exits with 1 for a certificate without a key', async () => {
     await using etcd2 = spawnEtcd2([], { ETCD_CERT_FILE: '/tmp/x.pem' });
 
-    expect(await etcd2.ended()).toBe(1);
+    expect(await etcd2.waitForExit()).toBe(1);
     expect(etcd2.stderr()).toBe(
       'KeyFile and CertFile must both be present[key: , cert: /tmp/x.pem]. Set both ' +
         '-cert-file and -key-file, or neither\n',
@@ -33,7 +33,7 @@ describe('etcd2 startup errors', () => {
 
   it('exits with 1 and suggests a fix if the file descriptor limit is too low (E_DESCRIPTORS)', async () => {
     await using directory = await temporaryDirectory();
-    const args = [process.execPath, etcd2Bin, ...singleMemberWords(directory.path)];
+    const args = [process.execPath, etcd2Bin, ...singleMemberArgs(directory.path)];
 
     const result = spawnSync('sh', ['-c', 'ulimit -n 150; exec "$@"', 'sh', ...args], {
       encoding: 'utf8',
@@ -51,10 +51,10 @@ describe('etcd2 startup errors', () => {
     const portHolder = createServer().listen(0, '127.0.0.1');
     await once(portHolder, 'listening');
     const { port } = portHolder.address() as AddressInfo;
-    const args = singleMemberWords(directory.path);
+    const args = singleMemberArgs(directory.path);
     await using etcd2 = spawnEtcd2([...args, '-listen-peer-urls', `http://127.0.0.1:${port}`]);
 
-    const code = await etcd2.ended();
+    const code = await etcd2.waitForExit();
     portHolder.close();
 
     expect(code).toBe(1);
@@ -69,11 +69,11 @@ describe('etcd2 startup errors', () => {
   it('exits with 1 or falls back to a proxy, as configured, if the discovery token is full', async () => {
     await using directory = await temporaryDirectory();
     const [plan] = await planCluster(directory.path, ['first']);
-    await using first = spawnEtcd2(plan!.words);
-    await settled(plan!.url);
+    await using first = spawnEtcd2(plan!.args);
+    await waitForStartup(plan!.url);
     const tokenUrl = `${plan!.url}/v2/keys/T`;
-    await form(plan!.url, 'PUT', '/v2/keys/T/_config/size', 'value=1');
-    await form(plan!.url, 'PUT', '/v2/keys/T/1', `value=first=${plan!.peerUrl}`);
+    await sendForm(plan!.url, 'PUT', '/v2/keys/T/_config/size', 'value=1');
+    await sendForm(plan!.url, 'PUT', '/v2/keys/T/1', `value=first=${plan!.peerUrl}`);
     const memberArgs = (name: string, fallback: string): string[] => [
       '-name',
       name,
@@ -94,9 +94,11 @@ describe('etcd2 startup errors', () => {
     ];
 
     await using rejected = spawnEtcd2(memberArgs('refused', 'exit'));
-    const code = await rejected.ended();
+    const code = await rejected.waitForExit();
     await using proxy = spawnEtcd2(memberArgs('fallback', 'proxy'));
-    const listeningLog = (await proxy.logged('proxy: listening')) as { readonly urls?: string[] };
+    const listeningLog = (await proxy.waitForLog('proxy: listening')) as {
+      readonly urls?: string[];
+    };
     const proxiedResponse = await get(listeningLog.urls![0]!, '/v2/keys/T/1');
 
     expect(code).toBe(1);
@@ -104,18 +106,18 @@ describe('etcd2 startup errors', () => {
     expect(proxy.log().map((line) => line.msg)).toContain(
       'discovery cluster full, falling back to proxy',
     );
-    expect(parsed(proxiedResponse).node?.value).toBe(`first=${plan!.peerUrl}`);
+    expect(parseV2Response(proxiedResponse).node?.value).toBe(`first=${plan!.peerUrl}`);
     expect(first.child.exitCode).toBeNull();
   });
 
   it('exits with 1 if another process uses the data directory, which keeps running', async () => {
     await using directory = await temporaryDirectory();
-    const args = singleMemberWords(directory.path);
+    const args = singleMemberArgs(directory.path);
     await using first = spawnEtcd2(args);
-    await first.logged('ready to serve');
+    await first.waitForLog('ready to serve');
     await using second = spawnEtcd2(args);
 
-    expect(await second.ended()).toBe(1);
+    expect(await second.waitForExit()).toBe(1);
     expect(second.log().at(-1)?.msg).toContain(directory.path);
     expect(first.child.exitCode).toBeNull();
   });
@@ -127,20 +129,20 @@ describe('etcd2 shutdown', () => {
     const [plan] = await planCluster(directory.path, ['one']);
     const signalNames = { SIGTERM: 'terminated', SIGINT: 'interrupt' } as const;
     for (const signal of ['SIGTERM', 'SIGINT'] as const) {
-      await using etcd2 = spawnEtcd2(plan!.words);
-      await settled(plan!.url);
-      await form(plan!.url, 'PUT', `/v2/keys/${signal}`, 'value=1');
+      await using etcd2 = spawnEtcd2(plan!.args);
+      await waitForStartup(plan!.url);
+      await sendForm(plan!.url, 'PUT', `/v2/keys/${signal}`, 'value=1');
 
       etcd2.child.kill(signal);
 
-      expect(await etcd2.ended()).toBe(signal);
+      expect(await etcd2.waitForExit()).toBe(signal);
       expect(etcd2.log().map((line) => line.msg)).toContain(
         `received ${signalNames[signal]} signal, shutting down...`,
       );
     }
-    await using restarted = spawnEtcd2(plan!.words);
-    await restarted.logged('ready to serve');
-    const { node } = parsed(await get(plan!.url, '/v2/keys/?sorted=true'));
+    await using restarted = spawnEtcd2(plan!.args);
+    await restarted.waitForLog('ready to serve');
+    const { node } = parseV2Response(await get(plan!.url, '/v2/keys/?sorted=true'));
 
     expect(node?.nodes?.map(({ key, value }) => [key, value])).toEqual([
       ['/SIGINT', '1'],
@@ -150,15 +152,15 @@ describe('etcd2 shutdown', () => {
 
   it('exits on SIGTERM while it waits for discovery', async () => {
     await using directory = await temporaryDirectory();
-    const args = singleMemberWords(directory.path);
+    const args = singleMemberArgs(directory.path);
     const flagIndex = args.indexOf('--initial-cluster');
     args.splice(flagIndex, 2, '--discovery', 'http://127.0.0.1:1/T');
     await using etcd2 = spawnEtcd2(args);
-    await etcd2.logged('retrying');
+    await etcd2.waitForLog('retrying');
 
     etcd2.child.kill('SIGTERM');
 
-    expect(await etcd2.ended()).toBe('SIGTERM');
+    expect(await etcd2.waitForExit()).toBe('SIGTERM');
   });
 
   describe('after removal from the cluster', () => {
@@ -169,12 +171,12 @@ describe('etcd2 shutdown', () => {
     beforeAll(async () => {
       directory = await temporaryDirectory();
       plan = await planCluster(directory.path, ['a', 'b', 'c']);
-      for (const { name, words: args } of plan) {
+      for (const { name, args } of plan) {
         const extraArgs = name === 'c' ? ['-removed-exit-code=3'] : [];
         members.set(name, spawnEtcd2([...args, ...extraArgs]));
       }
-      await settled(plan[0]!.url);
-      await Promise.all([...members.values()].map((member) => member.logged('published')));
+      await waitForStartup(plan[0]!.url);
+      await Promise.all([...members.values()].map((member) => member.waitForLog('published')));
     });
     afterAll(async () => {
       for (const member of members.values()) await member[Symbol.asyncDispose]();
@@ -189,12 +191,12 @@ describe('etcd2 shutdown', () => {
       const removedMember = members.get(name)!;
       // Ask the member itself. It knows its name once it has published it, but the others learn it
       // slightly later.
-      const memberList = await membersOf(url);
+      const memberList = await listMembers(url);
       const id = memberList.find((member) => member.name === name)!.id;
 
       const removeRequest = { method: 'DELETE', path: `/v2/members/${id}` };
       const response = await exchange(plan[0]!.url, removeRequest);
-      const exitCode = await removedMember.ended();
+      const exitCode = await removedMember.waitForExit();
       const secondResponse = await exchange(plan[0]!.url, removeRequest);
 
       expect(response.status).toBe(204);
@@ -219,8 +221,8 @@ describe('etcd2 with -log-package-levels', () => {
     await using directory = await temporaryDirectory();
     const [plan] = await planCluster(directory.path, ['one']);
     const levels = 'etcdserver=ERROR,etcdmain=INFO';
-    await using etcd2 = spawnEtcd2([...plan!.words, '-log-package-levels', levels]);
-    await etcd2.logged('ready to serve');
+    await using etcd2 = spawnEtcd2([...plan!.args, '-log-package-levels', levels]);
+    await etcd2.waitForLog('ready to serve');
 
     const lines = etcd2.log();
 

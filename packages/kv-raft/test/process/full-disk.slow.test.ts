@@ -8,16 +8,16 @@ import { join } from 'node:path';
 import { poll, systemClock } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
 import { planCluster, spawnEtcd2 } from '../support/etcd2.js';
-import { form, get, parsed } from '../support/exchange.js';
-import { settled, temporaryDirectory } from '../support/member.js';
-import { ownNetwork } from '../support/own-network.js';
-import { cleanEnvironment, endChild } from '../support/programs.js';
+import { sendForm, get, parseV2Response } from '../support/exchange.js';
+import { waitForStartup, temporaryDirectory } from '../support/member.js';
+import { loopbackPrefix } from '../support/own-network.js';
+import { cleanEnvironment, stopChild } from '../support/programs.js';
 
 const pollOptions = (description: string): Parameters<typeof poll>[1] => {
   return { what: description, timeoutMs: 60_000, clock: systemClock };
 };
 
-type Disk = AsyncDisposable & { readonly folder: string };
+type Disk = AsyncDisposable & { readonly dir: string };
 
 /**
  * Mounts a small loopback disk in a helper process's private mount namespace. Other processes reach
@@ -41,8 +41,8 @@ async function mountDisk(directory: string, fsType: string, options: string): Pr
   await poll(() => isSettled() || undefined, pollOptions('the disk to be mounted'));
   if (holder.exitCode !== null) throw new Error(`no ${fsType} here: ${output}`);
   return {
-    folder: `/proc/${holder.pid ?? 0}/root${mountPoint}`,
-    [Symbol.asyncDispose]: () => endChild(holder, 'SIGKILL'),
+    dir: `/proc/${holder.pid ?? 0}/root${mountPoint}`,
+    [Symbol.asyncDispose]: () => stopChild(holder, 'SIGKILL'),
   };
 }
 
@@ -82,40 +82,40 @@ function freeSpace(dir: string): void {
 // The cases run concurrently, each on its own address, because they mostly wait for the next space
 // check.
 describe.each([
-  ['btrfs', '', `${ownNetwork}.1`],
-  ['btrfs', ',compress-force=zstd', `${ownNetwork}.2`],
-  ['ext4', '', `${ownNetwork}.3`],
+  ['btrfs', '', `${loopbackPrefix}.1`],
+  ['btrfs', ',compress-force=zstd', `${loopbackPrefix}.2`],
+  ['ext4', '', `${loopbackPrefix}.3`],
 ] as const)('a member on a full %s (%s)', { concurrent: true }, (fsType, options, address) => {
   it.skipIf(unavailable[fsType])(
     'rejects writes, keeps acknowledged ones across a restart, and resumes when there is space',
     async () => {
       await using directory = await temporaryDirectory();
       await using disk = await mountDisk(directory.path, fsType, options);
-      const [plan] = await planCluster(disk.folder, ['one']);
+      const [plan] = await planCluster(disk.dir, ['one']);
       const url = plan!.url.replace('127.0.0.1', address);
-      const args = plan!.words.map((arg) => arg.replaceAll('127.0.0.1', address));
+      const args = plan!.args.map((arg) => arg.replaceAll('127.0.0.1', address));
       const acknowledged: string[] = [];
       const put = async (key: string, value = 'v'): Promise<number> => {
-        const response = await form(url, 'PUT', `/v2/keys/${key}`, `value=${value}`);
+        const response = await sendForm(url, 'PUT', `/v2/keys/${key}`, `value=${value}`);
         if (response.status === 201) acknowledged.push(key);
         return response.status;
       };
       const first = spawnEtcd2(args);
       const statuses = new Set<number>();
       try {
-        await settled(url);
+        await waitForStartup(url);
         for (let i = 0; i < 20; i += 1) await put(`before${i}`);
 
-        fillDisk(disk.folder, 'first');
+        fillDisk(disk.dir, 'first');
         for (let i = 0; i < 300 && !statuses.has(500); i += 1) {
           statuses.add(await put(`full${i}`, 'x'.repeat(50_000)));
           // Consume any space that the member releases.
-          fillDisk(disk.folder, `again${i}`);
+          fillDisk(disk.dir, `again${i}`);
         }
-        const rejectedPut = await form(url, 'PUT', '/v2/keys/late', 'value=1');
+        const rejectedPut = await sendForm(url, 'PUT', '/v2/keys/late', 'value=1');
         const readResponse = await get(url, '/v2/keys/before1');
 
-        expect([rejectedPut.status, parsed(rejectedPut).cause]).toEqual([
+        expect([rejectedPut.status, parseV2Response(rejectedPut).cause]).toEqual([
           500,
           'etcdserver: no space',
         ]);
@@ -131,13 +131,13 @@ describe.each([
         pollOptions('the member to report that it is ready or waiting for space'),
       );
 
-      freeSpace(disk.folder);
-      await second.logged('ready to serve client requests');
+      freeSpace(disk.dir);
+      await second.waitForLog('ready to serve client requests');
       await poll(
         async () => (await put('after')) < 300 || undefined,
         pollOptions('writes to be accepted'),
       );
-      const keys = parsed(await get(url, '/v2/keys/')).node?.nodes?.map(({ key }) => key);
+      const keys = parseV2Response(await get(url, '/v2/keys/')).node?.nodes?.map(({ key }) => key);
 
       expect(acknowledged.filter((key) => !keys?.includes(`/${key}`))).toEqual([]);
       expect(second.child.exitCode).toBeNull();

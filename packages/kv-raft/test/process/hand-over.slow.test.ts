@@ -12,11 +12,11 @@ describe('SIGTERM to the leader', () => {
     await using directory = await temporaryDirectory();
     const quickFailoverEnv = { ETCD_FAILOVER: 'quick' };
     const plan = await planCluster(directory.path, ['a', 'b', 'c']);
-    await using a = spawnEtcd2(plan[0]!.words, quickFailoverEnv);
-    await using b = spawnEtcd2(plan[1]!.words, quickFailoverEnv);
-    await using c = spawnEtcd2(plan[2]!.words, quickFailoverEnv);
+    await using a = spawnEtcd2(plan[0]!.args, quickFailoverEnv);
+    await using b = spawnEtcd2(plan[1]!.args, quickFailoverEnv);
+    await using c = spawnEtcd2(plan[2]!.args, quickFailoverEnv);
     const processes = [a, b, c];
-    await Promise.all(processes.map((member) => member.logged('published')));
+    await Promise.all(processes.map((member) => member.waitForLog('published')));
     const fetchLeaderName = async (url: string): Promise<string | undefined> => {
       const response = await get(url, '/v2/members/leader').catch(() => undefined);
       if (response?.status !== 200) return undefined;
@@ -58,7 +58,7 @@ describe('SIGTERM to the leader', () => {
       clock: systemClock,
     });
     processes[leaderIndex]!.child.kill('SIGTERM');
-    const exitSignal = await processes[leaderIndex]!.ended();
+    const exitSignal = await processes[leaderIndex]!.waitForExit();
     const countAtExit = writtenKeys.size;
     await poll(() => (writtenKeys.size > countAtExit + 30 ? true : undefined), {
       what: 'writes after the leader has exited',

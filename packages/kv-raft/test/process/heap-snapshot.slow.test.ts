@@ -3,15 +3,13 @@
 import { expect, it } from 'vitest';
 import { planCluster, spawnEtcd2 } from '../support/etcd2.js';
 import { get } from '../support/exchange.js';
-import { settled, temporaryDirectory } from '../support/member.js';
+import { waitForStartup, temporaryDirectory } from '../support/member.js';
 
 it('serves a heap snapshot at /debug/pprof/heap', async () => {
   await using directory = await temporaryDirectory();
-  const [{ url, words: args } = { url: '', words: [] }] = await planCluster(directory.path, [
-    'one',
-  ]);
+  const [{ url, args } = { url: '', args: [] }] = await planCluster(directory.path, ['one']);
   await using member = spawnEtcd2([...args, '--enable-pprof']);
-  await settled(url);
+  await waitForStartup(url);
 
   const response = await get(url, '/debug/pprof/heap');
 

@@ -6,8 +6,8 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { planCluster, spawnEtcd2 } from '../support/etcd2.js';
 import type { ClusterMember } from '../support/etcd2.js';
 import { get } from '../support/exchange.js';
-import { settled, temporaryDirectory } from '../support/member.js';
-import { cleanEnvironment, endChild, etcdFound } from '../support/programs.js';
+import { waitForStartup, temporaryDirectory } from '../support/member.js';
+import { cleanEnvironment, stopChild, hasEtcd } from '../support/programs.js';
 import { V3Client } from '../support/v3-client.js';
 import type { CallFailure } from '../support/v3-client.js';
 
@@ -21,7 +21,7 @@ function startCorral(args: readonly string[]): void {
 function startRealEtcd(args: readonly string[]): void {
   const options = { stdio: 'ignore', env: cleanEnvironment() } as const;
   const child = spawn('etcd', [...args, '--enable-v2'], options);
-  onTestFinished(() => endChild(child, 'SIGKILL'));
+  onTestFinished(() => stopChild(child, 'SIGKILL'));
 }
 
 function connectClient({ url }: ClusterMember): V3Client {
@@ -42,8 +42,8 @@ async function runScenario(start: StartServer): Promise<Readonly<Record<string, 
       (error: unknown) => (error as Error).message.replace('etcdserver: ', ''),
     );
   };
-  start([...a.words, '-initial-cluster', `a=${a.peerUrl}`]);
-  await settled(a.url);
+  start([...a.args, '-initial-cluster', `a=${a.peerUrl}`]);
+  await waitForStartup(a.url);
   const voter = connectClient(a);
   await voter.call('put', { key: 'k', value: 'v' });
 
@@ -52,8 +52,8 @@ async function runScenario(start: StartServer): Promise<Readonly<Record<string, 
   outcomes['added'] = added.members.map(({ name, isLearner }) => [name, isLearner]).sort();
   await record('promoted before catching up', voter.call('memberPromote', { id }));
   await record('another', voter.call('memberAdd', { peerUrls: ['http://c:1'], isLearner: true }));
-  start([...b.words, '-initial-cluster-state', 'existing']);
-  await settled(b.url);
+  start([...b.args, '-initial-cluster-state', 'existing']);
+  await waitForStartup(b.url);
   const learner = connectClient(b);
   const checkNamesPublished = async (): Promise<true | undefined> => {
     const { members } = await voter.call('memberList', {});
@@ -126,7 +126,7 @@ describe('a learner', () => {
     expect(await runScenario(startCorral)).toEqual(expectedOutcomes);
   });
 
-  it.runIf(etcdFound)('behaves the same in etcd 3.4', async () => {
+  it.runIf(hasEtcd)('behaves the same in etcd 3.4', async () => {
     expect(await runScenario(startRealEtcd)).toEqual({
       ...expectedOutcomes,
       'gRPC code on learner': 14,

@@ -5,7 +5,7 @@ import { poll, systemClock } from '@corral/kit';
 import { expect, it } from 'vitest';
 import { planCluster, spawnEtcd2 } from '../support/etcd2.js';
 import type { Etcd2 } from '../support/etcd2.js';
-import { form, get } from '../support/exchange.js';
+import { sendForm, get } from '../support/exchange.js';
 import { temporaryDirectory } from '../support/member.js';
 
 const pollOptions = { clock: systemClock, timeoutMs: 30_000 };
@@ -14,9 +14,9 @@ it('exits on every restart rather than elect a peer that lacks writes it had ack
   await using directory = await temporaryDirectory();
   const [upToDate, stale, wiped] = await planCluster(directory.path, ['leads', 'stale', 'empty']);
   {
-    await using first = spawnEtcd2(upToDate!.words);
-    await using second = spawnEtcd2(stale!.words);
-    await using third = spawnEtcd2(wiped!.words);
+    await using first = spawnEtcd2(upToDate!.args);
+    await using second = spawnEtcd2(stale!.args);
+    await using third = spawnEtcd2(wiped!.args);
     await poll(() => seesThreeMembers(stale!.url), {
       ...pollOptions,
       what: 'all three members to start',
@@ -24,7 +24,7 @@ it('exits on every restart rather than elect a peer that lacks writes it had ack
     await second[Symbol.asyncDispose]();
     // The stopped member may have been the leader, so writes can fail until a new one is elected.
     const write = async (): Promise<true | undefined> => {
-      const { status } = await form(upToDate!.url, 'PUT', '/v2/keys/acknowledged', 'value=1');
+      const { status } = await sendForm(upToDate!.url, 'PUT', '/v2/keys/acknowledged', 'value=1');
       return status < 300 ? true : undefined;
     };
     await poll(write, { ...pollOptions, what: 'an acknowledged write' });
@@ -32,9 +32,9 @@ it('exits on every restart rather than elect a peer that lacks writes it had ack
   }
   rmSync(join(directory.path, 'empty'), { recursive: true });
 
-  await using wipedMember = spawnEtcd2(wiped!.words);
-  await wipedMember.logged('starting member');
-  await using second = spawnEtcd2(stale!.words);
+  await using wipedMember = spawnEtcd2(wiped!.args);
+  await wipedMember.waitForLog('starting member');
+  await using second = spawnEtcd2(stale!.args);
   const waitForExitOrLeader = ({ child }: Etcd2): Promise<unknown> =>
     poll(() => child.exitCode ?? second.log().find(({ msg }) => msg === 'leader elected'), {
       ...pollOptions,
@@ -43,7 +43,7 @@ it('exits on every restart rather than elect a peer that lacks writes it had ack
 
   expect(await waitForExitOrLeader(wipedMember)).toBe(1);
   expect(wipedMember.log().at(-1)?.msg).toMatch(/has already been bootstrapped.* member remove/);
-  await using restarted = spawnEtcd2(wiped!.words);
+  await using restarted = spawnEtcd2(wiped!.args);
   expect(await waitForExitOrLeader(restarted)).toBe(1);
 });
 

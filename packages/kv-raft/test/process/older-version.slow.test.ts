@@ -6,12 +6,12 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { createMember } from '../../src/disk/data-dir.js';
 import { realDiskFs } from '../../src/disk/disk-fs.js';
 import { encodeRequest } from '../../src/disk/request-codec.js';
-import { add } from '../support/counter.js';
-import { hard, memberEntry } from '../support/entries.js';
+import { addCommand } from '../support/counter.js';
+import { makeHardState, memberEntry } from '../support/entries.js';
 import { planCluster, spawnEtcd2 } from '../support/etcd2.js';
 import type { ClusterMember, Etcd2 } from '../support/etcd2.js';
-import { options } from '../support/members.js';
-import { temporaryFolder } from '../support/temporary-folder.js';
+import { dataDirOptions } from '../support/members.js';
+import { createTestDir } from '../support/temporary-folder.js';
 
 const releaseArchive = join(
   import.meta.dirname,
@@ -19,24 +19,24 @@ const releaseArchive = join(
 );
 
 /** Unpacks the released program into a temporary directory, and plans a member there. */
-async function prepare(): Promise<{ folder: string; released: string; member: ClusterMember }> {
-  const dir = temporaryFolder();
+async function prepare(): Promise<{ dir: string; releasedProgram: string; member: ClusterMember }> {
+  const dir = createTestDir();
   const releasedProgram = join(dir, 'etcd2.mjs');
   writeFileSync(releasedProgram, gunzipSync(readFileSync(releaseArchive)));
   const [member] = await planCluster(dir, ['one']);
-  return { folder: dir, released: releasedProgram, member: member! };
+  return { dir, releasedProgram, member: member! };
 }
 
 async function serve(member: ClusterMember, program?: string): Promise<Etcd2> {
-  const server = spawnEtcd2([...member.words, '-snapshot-count', '50'], {}, program);
+  const server = spawnEtcd2([...member.args, '-snapshot-count', '50'], {}, program);
   onTestFinished(() => server[Symbol.asyncDispose]());
-  await server.logged('ready to serve client requests');
+  await server.waitForLog('ready to serve client requests');
   return server;
 }
 
 async function stopServer(server: Etcd2): Promise<void> {
   server.child.kill('SIGTERM');
-  await server.ended();
+  await server.waitForExit();
 }
 
 async function putKeys(url: string, from: number, to: number): Promise<void> {
@@ -54,16 +54,16 @@ async function countKeys(url: string): Promise<number> {
 
 describe('compatibility of v2 data with an older release', () => {
   it('survives an upgrade and a downgrade, in both snapshots and the log', async () => {
-    const { released: releasedProgram, member } = await prepare();
+    const { releasedProgram, member } = await prepare();
     const first = await serve(member, releasedProgram);
     await putKeys(member.url, 0, 120);
-    await first.logged('saved snapshot');
+    await first.waitForLog('saved snapshot');
     await stopServer(first);
 
     const second = await serve(member);
     expect(await countKeys(member.url)).toBe(120);
     await putKeys(member.url, 120, 240);
-    await second.logged('saved snapshot');
+    await second.waitForLog('saved snapshot');
     await stopServer(second);
 
     await serve(member, releasedProgram);
@@ -73,13 +73,13 @@ describe('compatibility of v2 data with an older release', () => {
 
 describe('compatibility of v3 data with an older release', () => {
   it('accepts v3 writes before all members have started, then rejects the older release with a reason', async () => {
-    const { folder: dir, released: releasedProgram } = await prepare();
+    const { dir, releasedProgram } = await prepare();
     const [firstPlan, secondPlan, thirdPlan] = await planCluster(dir, ['a', 'b', 'c']);
-    const servers = [firstPlan!, secondPlan!].map(({ words: args }) =>
+    const servers = [firstPlan!, secondPlan!].map(({ args }) =>
       spawnEtcd2([...args, '--enable-v3']),
     );
     for (const server of servers) onTestFinished(() => server[Symbol.asyncDispose]());
-    for (const server of servers) await server.logged('ready to serve client requests');
+    for (const server of servers) await server.waitForLog('ready to serve client requests');
     const putRequest = { method: 'POST', body: '{"key":"YQ==","value":"Yg=="}' };
     const response = await fetch(`${firstPlan!.url}/v3/kv/put`, putRequest);
     expect([response.status, await response.json()]).toMatchObject([
@@ -87,30 +87,33 @@ describe('compatibility of v3 data with an older release', () => {
       { header: { revision: '2' } },
     ]);
 
-    const oldServer = spawnEtcd2(thirdPlan!.words, {}, releasedProgram);
+    const oldServer = spawnEtcd2(thirdPlan!.args, {}, releasedProgram);
     onTestFinished(() => oldServer[Symbol.asyncDispose]());
 
-    const { reason } = (await oldServer.logged('a peer refuses the connection')) as {
+    const { reason } = (await oldServer.waitForLog('a peer refuses the connection')) as {
       reason?: string;
     };
     expect(reason).toMatch(/start member \w+ with etcd or etcd2 --enable-v3 of Corral 0\.2\.0/);
   });
 
   it('is rejected by the older release, which names the required version', async () => {
-    const { folder: dir, released: releasedProgram, member } = await prepare();
-    const data = encodeRequest({ session: 7, sequence: 1, low: 1 }, { kind: 'v3', ...add(1) });
+    const { dir, releasedProgram, member } = await prepare();
+    const data = encodeRequest(
+      { session: 7, sequence: 1, low: 1 },
+      { kind: 'v3', ...addCommand(1) },
+    );
     const command = { index: 2, term: 1, kind: 'command', data, change: undefined } as const;
     const dataDir = join(dir, 'one');
-    await createMember(options(realDiskFs, { dataDir }), {
+    await createMember(dataDirOptions(realDiskFs, { dataDir }), {
       identity: { clusterId: 'c1', memberId: 'a1' },
-      hardState: hard(1, 2),
+      hardState: makeHardState(1, 2),
       entries: [memberEntry(1, 'a1'), command],
     });
 
-    const oldServer = spawnEtcd2(member.words, {}, releasedProgram);
+    const oldServer = spawnEtcd2(member.args, {}, releasedProgram);
     onTestFinished(() => oldServer[Symbol.asyncDispose]());
 
-    expect(await oldServer.ended()).toBe(1);
+    expect(await oldServer.waitForExit()).toBe(1);
     const messages = oldServer.log().map(({ msg }) => msg);
     expect(messages.some((line) => line.includes('needs-corral-0.2.0'))).toBe(true);
     expect(messages.at(-1)).toMatch(/has format 2; .* Use the server that wrote it/);

@@ -6,11 +6,11 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { poll, systemClock } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
-import { ending, etcd2Bin, planCluster, spawnEtcd2 } from '../support/etcd2.js';
+import { disposeAll, etcd2Bin, planCluster, spawnEtcd2 } from '../support/etcd2.js';
 import type { ClusterMember, Etcd2 } from '../support/etcd2.js';
-import { form, get, parsed } from '../support/exchange.js';
-import { settled, temporaryDirectory } from '../support/member.js';
-import { cleanEnvironment, endChild } from '../support/programs.js';
+import { sendForm, get, parseV2Response } from '../support/exchange.js';
+import { waitForStartup, temporaryDirectory } from '../support/member.js';
+import { cleanEnvironment, stopChild } from '../support/programs.js';
 
 /** Runs a command in new user and PID namespaces. Killing it also kills the command. */
 const unshareCommand = ['unshare', '-Urpf', '--mount-proc', '--kill-child=KILL'];
@@ -39,7 +39,7 @@ function spawnIsolated(args: readonly string[]): IsolatedProcess {
   });
   let log = '';
   child.stderr.on('data', (data: Buffer) => (log += data.toString('utf8')));
-  return { child, log: () => log, [Symbol.asyncDispose]: () => endChild(child, 'SIGKILL') };
+  return { child, log: () => log, [Symbol.asyncDispose]: () => stopChild(child, 'SIGKILL') };
 }
 
 /** Plans single-member clusters that share one data directory but use different ports. */
@@ -48,7 +48,7 @@ async function planRivals(directory: string, count: number): Promise<readonly Cl
   const plans = await planCluster(directory, names);
   return plans.map((plan) => ({
     ...plan,
-    words: [...plan.words, '-data-dir', join(directory, 'one'), ...singleMemberArgs(plan)],
+    args: [...plan.args, '-data-dir', join(directory, 'one'), ...singleMemberArgs(plan)],
   }));
 }
 
@@ -71,12 +71,12 @@ describe('a second member on the same data directory', () => {
     async () => {
       await using directory = await temporaryDirectory();
       const [firstPlan, secondPlan] = await planRivals(directory.path, 2);
-      await using first = spawnIsolated(firstPlan!.words);
-      await settled(firstPlan!.url);
-      await using second = spawnIsolated(secondPlan!.words);
+      await using first = spawnIsolated(firstPlan!.args);
+      await waitForStartup(firstPlan!.url);
+      await using second = spawnIsolated(secondPlan!.args);
 
       await waitForExit(second);
-      const putResponse = await form(firstPlan!.url, 'PUT', '/v2/keys/a', 'value=1');
+      const putResponse = await sendForm(firstPlan!.url, 'PUT', '/v2/keys/a', 'value=1');
 
       expect(second.child.exitCode).toBe(1);
       expect(second.log()).toContain(
@@ -90,36 +90,36 @@ describe('a second member on the same data directory', () => {
   it.skipIf(!canUnshare)('takes over the directory after the first member is killed', async () => {
     await using directory = await temporaryDirectory();
     const [firstPlan, secondPlan] = await planRivals(directory.path, 2);
-    const first = spawnIsolated(firstPlan!.words);
-    await settled(firstPlan!.url);
-    await form(firstPlan!.url, 'PUT', '/v2/keys/kept', 'value=1');
+    const first = spawnIsolated(firstPlan!.args);
+    await waitForStartup(firstPlan!.url);
+    await sendForm(firstPlan!.url, 'PUT', '/v2/keys/kept', 'value=1');
     await first[Symbol.asyncDispose]();
 
-    await using second = spawnIsolated(secondPlan!.words);
-    await settled(secondPlan!.url);
+    await using second = spawnIsolated(secondPlan!.args);
+    await waitForStartup(secondPlan!.url);
 
-    expect(parsed(await get(secondPlan!.url, '/v2/keys/kept')).node?.value).toBe('1');
+    expect(parseV2Response(await get(secondPlan!.url, '/v2/keys/kept')).node?.value).toBe('1');
     expect(second.child.exitCode).toBeNull();
   });
 
   it('is rejected while the first member is paused by SIGSTOP', async () => {
     await using directory = await temporaryDirectory();
     const [firstPlan, secondPlan] = await planRivals(directory.path, 2);
-    await using first = spawnEtcd2(firstPlan!.words);
-    await settled(firstPlan!.url);
+    await using first = spawnEtcd2(firstPlan!.args);
+    await waitForStartup(firstPlan!.url);
     first.child.kill('SIGSTOP');
-    await using second = spawnEtcd2(secondPlan!.words);
+    await using second = spawnEtcd2(secondPlan!.args);
 
-    expect(await second.ended()).toBe(1);
+    expect(await second.waitForExit()).toBe(1);
     expect(second.stderr()).toContain(`${lockedMessage} ${first.child.pid ?? 0}.`);
   });
 
   it('opens a copy of the directory, even with a lock from a previous boot', async () => {
     await using directory = await temporaryDirectory();
     const [firstPlan, secondPlan] = await planRivals(directory.path, 2);
-    const first = spawnEtcd2(firstPlan!.words);
-    await settled(firstPlan!.url);
-    await form(firstPlan!.url, 'PUT', '/v2/keys/kept', 'value=1');
+    const first = spawnEtcd2(firstPlan!.args);
+    await waitForStartup(firstPlan!.url);
+    await sendForm(firstPlan!.url, 'PUT', '/v2/keys/kept', 'value=1');
     await first[Symbol.asyncDispose]();
     const [from, to] = [join(directory.path, 'one'), join(directory.path, 'copy')];
     const copyResult = spawnSync('cp', ['-a', from, to], { encoding: 'utf8' });
@@ -127,13 +127,13 @@ describe('a second member on the same data directory', () => {
     const lockContent = JSON.parse(readFileSync(lockPath, 'utf8')) as object;
     writeFileSync(lockPath, JSON.stringify({ ...lockContent, bootId: 'the boot before' }));
 
-    await using restarted = spawnEtcd2(firstPlan!.words);
-    await settled(firstPlan!.url);
-    await using copy = spawnEtcd2([...secondPlan!.words, '-data-dir', to]);
-    await settled(secondPlan!.url);
+    await using restarted = spawnEtcd2(firstPlan!.args);
+    await waitForStartup(firstPlan!.url);
+    await using copy = spawnEtcd2([...secondPlan!.args, '-data-dir', to]);
+    await waitForStartup(secondPlan!.url);
 
     expect([copyResult.status, copyResult.stderr]).toEqual([0, '']);
-    expect(parsed(await get(secondPlan!.url, '/v2/keys/kept')).node?.value).toBe('1');
+    expect(parseV2Response(await get(secondPlan!.url, '/v2/keys/kept')).node?.value).toBe('1');
     expect([restarted.child.exitCode, copy.child.exitCode]).toEqual([null, null]);
   });
 });
@@ -141,11 +141,11 @@ describe('a second member on the same data directory', () => {
 it('lets exactly one of ten concurrent members take over a killed member’s directory', async () => {
   await using directory = await temporaryDirectory();
   const plans = await planRivals(directory.path, 10);
-  const killed = spawnEtcd2(plans[0]!.words);
-  await settled(plans[0]!.url);
+  const killed = spawnEtcd2(plans[0]!.args);
+  await waitForStartup(plans[0]!.url);
   await killed[Symbol.asyncDispose]();
-  const servers = plans.map((plan) => spawnEtcd2(plan.words));
-  await using _cleanup = ending(servers);
+  const servers = plans.map((plan) => spawnEtcd2(plan.args));
+  await using _cleanup = disposeAll(servers);
 
   const running = await poll(
     () => {
@@ -156,7 +156,7 @@ it('lets exactly one of ten concurrent members take over a killed member’s dir
   );
 
   expect(running).toHaveLength(1);
-  await running[0]!.logged('ready to serve client requests');
+  await running[0]!.waitForLog('ready to serve client requests');
   const rejected = servers.filter((server) => server !== running[0]);
   expect(rejected.filter((server) => !server.stderr().includes(lockedMessage))).toEqual([]);
 });

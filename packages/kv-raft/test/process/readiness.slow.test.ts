@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { poll, systemClock } from '@corral/kit';
 import { freePorts } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
-import { ending, planCluster, spawnEtcd2 } from '../support/etcd2.js';
+import { disposeAll, planCluster, spawnEtcd2 } from '../support/etcd2.js';
 import type { ClusterMember, Etcd2 } from '../support/etcd2.js';
 import { get } from '../support/exchange.js';
 import { temporaryDirectory } from '../support/member.js';
@@ -15,10 +15,7 @@ const readyMessage = 'ready to serve client requests';
 const noLeaderMessage = 'serving clients without a leader';
 const pollOptions = { timeoutMs: 30_000, clock: systemClock };
 
-function startEtcd(
-  { words: args }: Pick<ClusterMember, 'words'>,
-  ...extraArgs: readonly string[]
-): Etcd2 {
+function startEtcd({ args }: Pick<ClusterMember, 'args'>, ...extraArgs: readonly string[]): Etcd2 {
   const flags = args.map((arg) => arg.replace(/^-(?=[a-z])/, '--'));
   return spawnEtcd2([...flags, ...extraArgs], {}, program);
 }
@@ -31,7 +28,7 @@ async function readStateWhenReady(
   { name, url }: ClusterMember,
   server: Etcd2,
 ): Promise<readonly unknown[]> {
-  await server.logged(readyMessage);
+  await server.waitForLog(readyMessage);
   using client = new V3Client(url);
   const [status, memberList, { kvs }] = await Promise.all([
     client.call('status', {}),
@@ -68,7 +65,7 @@ describe('etcd readiness', () => {
     await put(founders[0]!.url);
     await Promise.all(servers.map((server) => server[Symbol.asyncDispose]()));
     const restarted = startFounders();
-    await using _cleanup = ending(restarted);
+    await using _cleanup = disposeAll(restarted);
     expect(await readFounderStates(restarted)).toEqual(founders.map(() => [true, true, ['v']]));
 
     const newcomer = plan[3]!;
@@ -99,7 +96,7 @@ describe('etcd readiness', () => {
     ]);
     expect(serverA.log().map(({ msg }) => msg)).not.toContain(readyMessage);
     await using serverB = startEtcd(b);
-    await Promise.all([serverA.logged(readyMessage), serverB.logged(readyMessage)]);
+    await Promise.all([serverA.waitForLog(readyMessage), serverB.waitForLog(readyMessage)]);
     expect((await pendingRequest).status).toBe(200);
   });
 
@@ -107,11 +104,11 @@ describe('etcd readiness', () => {
     await using directory = await temporaryDirectory();
     const [a] = await planCluster(directory.path, ['a', 'b']);
     await using server = startEtcd(a!);
-    await server.logged('starting member');
+    await server.waitForLog('starting member');
 
     server.child.kill('SIGTERM');
 
-    expect(await server.ended()).toBe('SIGTERM');
+    expect(await server.waitForExit()).toBe('SIGTERM');
     expect(server.log().map(({ msg }) => msg)).not.toContain(readyMessage);
   });
 });
@@ -119,12 +116,12 @@ describe('etcd readiness', () => {
 it('etcd2 serves clients without a leader, like etcd 2.3, but reports ready only once there is one', async () => {
   await using directory = await temporaryDirectory();
   const [a, b] = await planCluster(directory.path, ['a', 'b']);
-  await using serverA = spawnEtcd2(a!.words);
-  await serverA.logged(noLeaderMessage);
+  await using serverA = spawnEtcd2(a!.args);
+  await serverA.waitForLog(noLeaderMessage);
 
   expect((await get(a!.url, '/v2/keys/')).status).toBe(200);
   expect(serverA.log().map(({ msg }) => msg)).not.toContain(readyMessage);
-  await using serverB = spawnEtcd2(b!.words);
-  await Promise.all([serverA.logged(readyMessage), serverB.logged(readyMessage)]);
+  await using serverB = spawnEtcd2(b!.args);
+  await Promise.all([serverA.waitForLog(readyMessage), serverB.waitForLog(readyMessage)]);
   expect((await get(a!.url, '/v2/members/leader')).status).toBe(200);
 });

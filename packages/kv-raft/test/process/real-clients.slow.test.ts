@@ -7,9 +7,9 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { poll, systemClock } from '@corral/kit';
 import { planCluster, spawnEtcd2 } from '../support/etcd2.js';
 import type { ClusterMember, Etcd2 } from '../support/etcd2.js';
-import { get, parsed } from '../support/exchange.js';
-import { settled, temporaryDirectory } from '../support/member.js';
-import { cleanEnvironment, endChild, etcdctlFound } from '../support/programs.js';
+import { get, parseV2Response } from '../support/exchange.js';
+import { waitForStartup, temporaryDirectory } from '../support/member.js';
+import { cleanEnvironment, stopChild, hasEtcdctl } from '../support/programs.js';
 
 const clientsDir = join(import.meta.dirname, '../clients');
 const roundsPerRun = 20;
@@ -49,9 +49,9 @@ const pollOptions = { timeoutMs, clock: systemClock };
 async function startMembers(...selected: readonly ClusterMember[]): Promise<void> {
   // Use short timeouts to speed up failover. The clients retry whenever there is no leader.
   const fastTimingArgs = ['-heartbeat-interval', '50', '-election-timeout', '500'];
-  for (const { name, words: args } of selected)
+  for (const { name, args } of selected)
     members.set(name, spawnEtcd2([...args, ...fastTimingArgs]));
-  await Promise.all(selected.map(({ url }) => settled(url)));
+  await Promise.all(selected.map(({ url }) => waitForStartup(url)));
 }
 
 beforeAll(() => startMembers(...plan));
@@ -86,7 +86,7 @@ async function runWithLeaderKill(
       what: 'some writes before the leader is killed',
     });
     const leader = await waitForLeader();
-    await endChild(members.get(leader.name)!.child, 'SIGKILL');
+    await stopChild(members.get(leader.name)!.child, 'SIGKILL');
     await poll(() => client.exitCode ?? client.signalCode ?? undefined, {
       ...pollOptions,
       what: `the client to finish without ${leader.name}`,
@@ -97,7 +97,7 @@ async function runWithLeaderKill(
     const stored = await readAll(url, [...acked.keys()]);
     return { code: client.exitCode, lines, acked, stored };
   } finally {
-    await endChild(client, 'SIGKILL');
+    await stopChild(client, 'SIGKILL');
     await startMembers(...plan.filter(({ name }) => members.get(name)!.child.signalCode !== null));
   }
 }
@@ -120,13 +120,13 @@ async function readAll(url: string, keys: readonly string[]): Promise<Map<string
   const values = new Map<string, number>();
   for (const key of keys) {
     const response = await get(url, `/v2/keys${key}?quorum=true`);
-    values.set(key, Number(parsed(response).node?.value ?? Number.NaN));
+    values.set(key, Number(parseV2Response(response).node?.value ?? Number.NaN));
   }
   return values;
 }
 
 describe('real clients when the leader is killed', () => {
-  it.runIf(etcdctlFound)(
+  it.runIf(hasEtcdctl)(
     'loses no acknowledged write of a script that uses the real etcdctl',
     async () => {
       const result = await runWithLeaderKill(

@@ -6,19 +6,19 @@ import { describe, expect, it } from 'vitest';
 import { poll, systemClock } from '@corral/kit';
 import { freePorts } from '@corral/kit/testing';
 import { planCluster, sharedCluster, spawnEtcd2 } from '../support/etcd2.js';
-import { form, get, parsed } from '../support/exchange.js';
-import { cleanEnvironment, endChild, etcdFound, etcdctlFound, run } from '../support/programs.js';
-import type { Ran } from '../support/programs.js';
+import { sendForm, get, parseV2Response } from '../support/exchange.js';
+import { cleanEnvironment, stopChild, hasEtcd, hasEtcdctl, run } from '../support/programs.js';
+import type { RunResult } from '../support/programs.js';
 
 const cluster = sharedCluster();
 const { plan } = cluster;
 
-function etcdctl(...args: string[]): Promise<Ran> {
+function etcdctl(...args: string[]): Promise<RunResult> {
   const endpoints = plan.map((member) => member.url).join(',');
   return run('etcdctl', ['--endpoints', endpoints, ...args], { ETCDCTL_API: '2' });
 }
 
-describe.runIf(etcdctlFound)('etcdctl', () => {
+describe.runIf(hasEtcdctl)('etcdctl', () => {
   it('sets, gets, lists, creates, updates and removes keys', async () => {
     const results = [
       await etcdctl('set', '/app/color', 'blue'),
@@ -76,7 +76,7 @@ describe.runIf(etcdctlFound)('etcdctl', () => {
     const watchDone = watchResult.then(() => true);
     await poll(
       async () => {
-        await form(plan[1]!.url, 'PUT', '/v2/keys/watched/key', 'value=seen');
+        await sendForm(plan[1]!.url, 'PUT', '/v2/keys/watched/key', 'value=seen');
         return Promise.race([watchDone, systemClock.sleep(50).then(() => undefined)]);
       },
       { what: 'etcdctl watch', timeoutMs: 15_000, clock: systemClock },
@@ -122,7 +122,7 @@ describe.runIf(etcdctlFound)('etcdctl', () => {
   });
 });
 
-describe.runIf(etcdFound)('a real etcd proxy', () => {
+describe.runIf(hasEtcd)('a real etcd proxy', () => {
   it('forwards reads, writes and watches to a Corral cluster', async () => {
     const [port = 0] = await freePorts(1);
     const url = `http://127.0.0.1:${port}`;
@@ -134,7 +134,7 @@ describe.runIf(etcdFound)('a real etcd proxy', () => {
         'on',
         '--enable-v2',
         '--data-dir',
-        join(cluster.folder, 'proxy'),
+        join(cluster.dir, 'proxy'),
         '--listen-client-urls',
         url,
         '--initial-cluster',
@@ -155,8 +155,8 @@ describe.runIf(etcdFound)('a real etcd proxy', () => {
       const { headers } = await get(url, '/v2/keys?quorum=true');
       const nextIndex = Number(headers['x-etcd-index']) + 1;
       const watchResult = get(url, `/v2/keys/p?wait=true&waitIndex=${nextIndex}`);
-      const put = await form(url, 'PUT', '/v2/keys/p', 'value=through');
-      const event = parsed(await watchResult);
+      const put = await sendForm(url, 'PUT', '/v2/keys/p', 'value=through');
+      const event = parseV2Response(await watchResult);
       const readResponse = await get(plan[2]!.url, '/v2/keys/p?quorum=true');
 
       expect((JSON.parse(endpoints) as { endpoints: string[] }).endpoints.sort()).toEqual(
@@ -164,29 +164,29 @@ describe.runIf(etcdFound)('a real etcd proxy', () => {
       );
       expect(put.status).toBe(201);
       expect(event.node?.value).toBe('through');
-      expect(parsed(readResponse).node?.value).toBe('through');
+      expect(parseV2Response(readResponse).node?.value).toBe('through');
     } finally {
-      await endChild(proxy, 'SIGKILL');
+      await stopChild(proxy, 'SIGKILL');
     }
   });
 });
 
-describe.runIf(etcdFound)('a real etcd configured as a peer', () => {
+describe.runIf(hasEtcd)('a real etcd configured as a peer', () => {
   it('is rejected with a log message, and both servers keep running', async () => {
-    const [corralPlan, etcdPlan] = await planCluster(join(cluster.folder, 'mixed'), [
+    const [corralPlan, etcdPlan] = await planCluster(join(cluster.dir, 'mixed'), [
       'ours',
       'theirs',
     ]);
-    const args = etcdPlan!.words.map((arg) => arg.replace(/^-(?=[a-z])/, '--'));
+    const args = etcdPlan!.args.map((arg) => arg.replace(/^-(?=[a-z])/, '--'));
     const etcd = spawn('etcd', [...args, '--enable-v2'], {
       stdio: ['ignore', 'ignore', 'pipe'],
       env: cleanEnvironment(),
     });
     let etcdLog = '';
     etcd.stderr.on('data', (data: Buffer) => (etcdLog += data.toString('utf8')));
-    await using etcd2 = spawnEtcd2(corralPlan!.words);
+    await using etcd2 = spawnEtcd2(corralPlan!.args);
     try {
-      const line = await etcd2.logged('a real etcd member is trying to join this cluster');
+      const line = await etcd2.waitForLog('a real etcd member is trying to join this cluster');
       await poll(() => (etcdLog.includes(corralPlan!.peerUrl.slice(7)) ? true : undefined), {
         what: 'the real etcd to log the failed peer',
         timeoutMs: 15_000,
@@ -201,7 +201,7 @@ describe.runIf(etcdFound)('a real etcd configured as a peer', () => {
       expect(etcd2.child.exitCode).toBeNull();
       expect(etcd.exitCode).toBeNull();
     } finally {
-      await endChild(etcd, 'SIGKILL');
+      await stopChild(etcd, 'SIGKILL');
     }
   });
 });

@@ -17,23 +17,23 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { runBackup } from '../../src/backup/backup-command.js';
 import { writeForEtcd } from '../../src/etcd-data/for-etcd.js';
 import { runRestore } from '../../src/etcd-data/restore-command.js';
-import { fill as fillV2, served, startOn } from '../support/etcd-data.js';
-import type { Served } from '../support/etcd-data.js';
+import { writeV2Data as fillV2, readV2State, startWithDataDir } from '../support/etcd-data.js';
+import type { V2State } from '../support/etcd-data.js';
 import { planCluster, spawnEtcd2 } from '../support/etcd2.js';
 import type { ClusterMember } from '../support/etcd2.js';
-import { exchange, form, get, parsed } from '../support/exchange.js';
+import { exchange, sendForm, get, parseV2Response } from '../support/exchange.js';
 import type { V2Node } from '../support/exchange.js';
-import { settled, temporaryDirectory } from '../support/member.js';
-import { etcdFound, etcdctlFound, ownEtcdctl, run, startEtcd } from '../support/programs.js';
-import type { Ran } from '../support/programs.js';
+import { waitForStartup, temporaryDirectory } from '../support/member.js';
+import { hasEtcd, hasEtcdctl, corralEtcdctl, run, startEtcd } from '../support/programs.js';
+import type { RunResult } from '../support/programs.js';
 import { V3Client } from '../support/v3-client.js';
 
-function etcdctlSnapshot(...args: string[]): Promise<Ran> {
-  return run(ownEtcdctl, ['snapshot', ...args], { ETCDCTL_API: '3' });
+function etcdctlSnapshot(...args: string[]): Promise<RunResult> {
+  return run(corralEtcdctl, ['snapshot', ...args], { ETCDCTL_API: '3' });
 }
 
 /** Runs the restore command that etcdctl would spawn, but in this process. */
-async function restoreInProcess(path: string, ...flags: string[]): Promise<Ran> {
+async function restoreInProcess(path: string, ...flags: string[]): Promise<RunResult> {
   let stderr = '';
   const code = await runRestore([...flags, path], (text) => (stderr += text));
   return { code, stdout: '', stderr };
@@ -93,14 +93,12 @@ async function startAll(
   members: readonly ClusterMember[],
   ...extraArgs: string[]
 ): Promise<AsyncDisposable & { readonly members: readonly ClusterMember[] }> {
-  const servers = members.map(({ words: args }) =>
-    spawnEtcd2([...args, '--enable-v3', ...extraArgs]),
-  );
+  const servers = members.map(({ args }) => spawnEtcd2([...args, '--enable-v3', ...extraArgs]));
   const stopAll = async (): Promise<void> => {
     for (const server of servers) await server[Symbol.asyncDispose]();
   };
   try {
-    for (const server of servers) await server.logged('ready to serve client requests');
+    for (const server of servers) await server.waitForLog('ready to serve client requests');
   } catch (error) {
     await stopAll();
     throw error;
@@ -114,17 +112,17 @@ function listValues({ key = '/', value, nodes = [] }: V2Node): readonly string[]
 }
 
 describe('seeding a new cluster', () => {
-  let sourceState: { readonly v3: unknown; readonly v2: Served };
+  let sourceState: { readonly v3: unknown; readonly v2: V2State };
 
   it('restores v2 and v3 data from the backup of a running member', async () => {
     const dataDir = join(directory.path, 'running');
-    const source = await startOn(dataDir, ['--enable-v3']);
+    const source = await startWithDataDir(dataDir, ['--enable-v3']);
     const url = source.clientUrls[0]!;
-    await settled(url);
+    await waitForStartup(url);
     using client = new V3Client(url);
     await populateV3(client);
     await fillV2(url, 0);
-    const [before, v2Before] = [await readV3State(client), await served(url)];
+    const [before, v2Before] = [await readV3State(client), await readV2State(url)];
     sourceState = { v3: before, v2: v2Before };
     const saveResult = await etcdctlSnapshot('save', snapshotPath, `--endpoints=${url}`);
     expect(saveResult.code, saveResult.stderr).toBe(0);
@@ -145,23 +143,23 @@ describe('seeding a new cluster', () => {
     for (const member of cluster.members) {
       using restored = new V3Client(member.url);
       expect(await readV3State(restored)).toEqual(before);
-      expect((await served(member.url)).tree).toEqual(v2Before.tree);
-      expect(parsed(await get(member.url, watchPath)).node?.createdIndex).toBe(firstIndex);
+      expect((await readV2State(member.url)).tree).toEqual(v2Before.tree);
+      expect(parseV2Response(await get(member.url, watchPath)).node?.createdIndex).toBe(firstIndex);
     }
     const { url: lastUrl } = members[2]!;
-    const putResponse = await form(lastUrl, 'PUT', '/v2/keys/later', 'value=1');
+    const putResponse = await sendForm(lastUrl, 'PUT', '/v2/keys/later', 'value=1');
     const aliceHeaders = { Authorization: `Basic ${btoa('alice:pw')}` };
     const path = '/v2/auth/users/alice';
     const userResponse = await exchange(lastUrl, { method: 'GET', path, headers: aliceHeaders });
     expect(backupExitCode).toBe(0);
-    expect(parsed(putResponse).node!.createdIndex).toBeGreaterThan(v2Before.index);
+    expect(parseV2Response(putResponse).node!.createdIndex).toBeGreaterThan(v2Before.index);
     expect(JSON.parse(userResponse.body)).toMatchObject({
       user: 'alice',
       roles: [{ role: 'app' }],
     });
   });
 
-  it.runIf(etcdFound && etcdctlFound)(
+  it.runIf(hasEtcd && hasEtcdctl)(
     'exports the same backup in a form that a real etcd can restore',
     async () => {
       const dir = join(directory.path, 'for-etcd');
@@ -175,7 +173,7 @@ describe('seeding a new cluster', () => {
       const { path, hidden } = files.v2Keys!;
       const hiddenArgs = hidden.flatMap((key) => ['--hidden', key]);
       const args = ['--no-sync', '--endpoints', etcd.url, 'import', '--snap', path, ...hiddenArgs];
-      expect(await run(ownEtcdctl, args)).toMatchObject({ code: 0 });
+      expect(await run(corralEtcdctl, args)).toMatchObject({ code: 0 });
 
       const laterDir = join(dir, 'later');
       mkdirSync(laterDir);
@@ -191,12 +189,14 @@ describe('seeding a new cluster', () => {
       expect(readFileSync(join(laterDir, 'v2-keys.json'), 'utf8')).not.toContain('"lease"');
       expect(files.hasV2Users).toBe(true);
       expect(await readV3State(client)).toEqual(sourceState.v3);
-      expect(listValues((await served(etcd.url)).tree)).toEqual(listValues(sourceState.v2.tree));
-      expect(parsed(await get(etcd.url, '/v2/keys/_hidden')).node?.value).toBe('h');
+      expect(listValues((await readV2State(etcd.url)).tree)).toEqual(
+        listValues(sourceState.v2.tree),
+      );
+      expect(parseV2Response(await get(etcd.url, '/v2/keys/_hidden')).node?.value).toBe('h');
     },
   );
 
-  it.runIf(etcdFound)('restores the snapshot of a real etcd', async () => {
+  it.runIf(hasEtcd)('restores the snapshot of a real etcd', async () => {
     await using source = await startEtcd();
     using client = new V3Client(source.url);
     await populateV3(client);
@@ -238,7 +238,7 @@ describe('--initial-data and snapshot restore', () => {
       /contains v3 keys: start all .* -enable-v3/,
     ],
   ])('rejects initial data %s, and creates no member', async (_scenario, path, message) => {
-    const startPromise = startOn(tempPath('refused'), ['--initial-data', path()]);
+    const startPromise = startWithDataDir(tempPath('refused'), ['--initial-data', path()]);
 
     await expect(startPromise).rejects.toMatchObject({
       code: 'E_INITIAL_DATA',
@@ -277,8 +277,8 @@ describe('--initial-data and snapshot restore', () => {
       '1000000000',
     ];
     const members = [
-      await startOn(tempPath('bumped'), ['--enable-v3']),
-      await startOn(tempPath('begun'), initialDataArgs),
+      await startWithDataDir(tempPath('bumped'), ['--enable-v3']),
+      await startWithDataDir(tempPath('begun'), initialDataArgs),
     ];
 
     expect(result.code, result.stderr).toBe(0);
@@ -376,7 +376,7 @@ describe('--initial-data and snapshot restore', () => {
     // A member that already has data ignores --initial-data, so that path need not exist anymore.
     const log = new RecordingLog();
     const args = ['--enable-v3', '--wal-dir', tempPath('log'), '--initial-data', tempPath('none')];
-    const member = await startOn(tempPath('bare'), args, log);
+    const member = await startWithDataDir(tempPath('bare'), args, log);
     using client = new V3Client(member.clientUrls[0]!);
     const { kvs } = await client.call('range', { key: '\0', rangeEnd: '\0' });
     await member.stop({ graceMs: 0 });

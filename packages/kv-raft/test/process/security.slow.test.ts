@@ -11,19 +11,19 @@ import { exchange, formType, get } from '../support/exchange.js';
 import { planCluster, spawnEtcd2 } from '../support/etcd2.js';
 import type { Etcd2 } from '../support/etcd2.js';
 import { canRun } from '../support/processes.js';
-import { temporaryFolder } from '../support/temporary-folder.js';
+import { createTestDir } from '../support/temporary-folder.js';
 
-type RunningMember = { readonly member: Etcd2; readonly url: string; readonly folder: string };
+type RunningMember = { readonly member: Etcd2; readonly url: string; readonly dir: string };
 
 async function startMember(umask = 0o022): Promise<RunningMember> {
-  const dir = temporaryFolder();
+  const dir = createTestDir();
   const [plan] = await planCluster(dir, ['one']);
   const previousUmask = process.umask(umask);
-  const member = spawnEtcd2(plan!.words);
+  const member = spawnEtcd2(plan!.args);
   process.umask(previousUmask);
   onTestFinished(() => member[Symbol.asyncDispose]());
-  await member.logged('ready to serve client requests');
-  return { member, url: plan!.url, folder: dir };
+  await member.waitForLog('ready to serve client requests');
+  return { member, url: plan!.url, dir };
 }
 
 /** Lists `path` and everything under it, with permission bits. */
@@ -47,7 +47,7 @@ async function sendPartialRequest(url: string, text: string): Promise<Socket> {
 
 describe.runIf(canRun)('member security', () => {
   it('makes its files inaccessible to other users, whatever the umask', async () => {
-    const { url, folder: dir } = await startMember(0o000);
+    const { url, dir } = await startMember(0o000);
     await exchange(url, { method: 'PUT', path: '/v2/keys/a?value=1' });
 
     const fileModes = listModes(join(dir, 'one'));

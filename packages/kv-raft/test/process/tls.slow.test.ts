@@ -2,20 +2,20 @@
 // differently.
 import { readFileSync } from 'node:fs';
 import { Connections } from '@corral/etcd-client';
-import { makeAuthority, opensslFound } from '@corral/kit/testing';
+import { createTestAuthority, hasOpenssl } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { planCluster, spawnEtcd2 } from '../support/etcd2.js';
 import { temporaryDirectory } from '../support/member.js';
 
-it.runIf(opensslFound)('serves clients over TLS from the built etcd2', async () => {
+it.runIf(hasOpenssl)('serves clients over TLS from the built etcd2', async () => {
   await using directory = await temporaryDirectory();
-  const ca = makeAuthority(directory.path);
+  const ca = createTestAuthority(directory.path);
   const { cert, key } = ca.issue('node');
   const [plan] = await planCluster(directory.path, ['one']);
   const url = plan!.url.replace('http:', 'https:');
-  const args = plan!.words.map((arg) => (arg === plan!.url ? url : arg));
+  const args = plan!.args.map((arg) => (arg === plan!.url ? url : arg));
   await using etcd2 = spawnEtcd2([...args, '-cert-file', cert, '-key-file', key]);
-  await etcd2.logged('ready to serve client requests');
+  await etcd2.waitForLog('ready to serve client requests');
   const connections = new Connections({ ca: [readFileSync(ca.cert, 'utf8')] });
 
   const versionRequest = { method: 'GET', path: '/version', timeoutMs: 20_000 } as const;

@@ -7,9 +7,9 @@ import { poll, systemClock } from '@corral/kit';
 import { expect, it, onTestFinished } from 'vitest';
 import { planCluster, spawnEtcd2 } from '../support/etcd2.js';
 import type { ClusterMember } from '../support/etcd2.js';
-import { exchange, membersOf } from '../support/exchange.js';
-import { settled, temporaryDirectory } from '../support/member.js';
-import { cleanEnvironment, endChild, etcdFound } from '../support/programs.js';
+import { exchange, listMembers } from '../support/exchange.js';
+import { waitForStartup, temporaryDirectory } from '../support/member.js';
+import { cleanEnvironment, stopChild, hasEtcd } from '../support/programs.js';
 import { V3Client } from '../support/v3-client.js';
 
 const corralEtcd = join(import.meta.dirname, '../../bin/etcd.js');
@@ -30,12 +30,12 @@ async function startCluster(start: StartServer) {
     ...args.map((arg) => arg.replace(/^-(?=[a-z])/, '--')),
     '--enable-v2',
   ];
-  const started = plan.map(({ words: args }) => start(toEtcdArgs(args)));
+  const started = plan.map(({ args }) => start(toEtcdArgs(args)));
   onTestFinished(async () => {
-    await Promise.all(started.map((child) => endChild(child, 'SIGKILL')));
+    await Promise.all(started.map((child) => stopChild(child, 'SIGKILL')));
     await directory[Symbol.asyncDispose]();
   });
-  await Promise.all(plan.map(({ url }) => settled(url)));
+  await Promise.all(plan.map(({ url }) => waitForStartup(url)));
   return { plan, started };
 }
 
@@ -96,7 +96,7 @@ async function waitUntilUnhealthy(client: V3Client): Promise<void> {
 
 /** Tries membership changes and writes through both APIs. `stopped` is the member that is down. */
 async function runScenario([a, b, stopped]: readonly ClusterMember[], client: V3Client) {
-  const members = await membersOf(a!.url);
+  const members = await listMembers(a!.url);
   const idOf = ({ name }: ClusterMember): string =>
     members.find((member) => member.name === name)!.id;
   const remove = (member: ClusterMember): Promise<string> =>
@@ -122,14 +122,14 @@ const expectedOutcomes = {
   'write again': 'done',
 };
 
-it.runIf(etcdFound)(
+it.runIf(hasEtcd)(
   'etcd 3.4 rejects membership changes that would endanger the remaining quorum',
   async () => {
     const { plan, started } = await startCluster(startRealEtcd);
     using client = new V3Client(plan[0]!.url);
     await waitForProbeOutcome(client, 'done');
 
-    await endChild(started[2]!, 'SIGKILL');
+    await stopChild(started[2]!, 'SIGKILL');
     await waitUntilUnhealthy(client);
 
     expect(await runScenario(plan, client)).toEqual(expectedOutcomes);
@@ -142,7 +142,7 @@ it('Corral rejects the same changes, and counts a paused member as healthy until
   await waitForProbeOutcome(firstClient, 'done');
   // Pause a follower, because requests to a paused leader would block.
   const { leader } = await firstClient.call('status', {});
-  const leaderMember = (await membersOf(plan[0]!.url)).find(
+  const leaderMember = (await listMembers(plan[0]!.url)).find(
     ({ id }) => BigInt(`0x${id}`) === leader,
   );
   const leaderIndex = plan.findIndex(({ name }) => name === leaderMember?.name);
@@ -154,7 +154,7 @@ it('Corral rejects the same changes, and counts a paused member as healthy until
   const pausedAt = systemClock.now();
   while (systemClock.now() - pausedAt < pauseMs)
     expect(await probeMembershipChange(client)).toBe('done');
-  await endChild(pausedProcess, 'SIGKILL');
+  await stopChild(pausedProcess, 'SIGKILL');
   await waitUntilUnhealthy(client);
 
   expect(await runScenario([plan[a]!, plan[b]!, plan[stopped]!], client)).toEqual(expectedOutcomes);

@@ -7,7 +7,7 @@ import { describe, expect, it } from 'vitest';
 import { sharedCluster } from '../support/etcd2.js';
 import type { ClusterMember } from '../support/etcd2.js';
 import { get } from '../support/exchange.js';
-import { cleanEnvironment, etcdctlFound } from '../support/programs.js';
+import { cleanEnvironment, hasEtcdctl } from '../support/programs.js';
 import { V3Client } from '../support/v3-client.js';
 
 const run = promisify(execFile);
@@ -28,7 +28,7 @@ async function findLeaderIndex(): Promise<number> {
   return states.findIndex(({ body }) => body.includes('StateLeader'));
 }
 
-describe.runIf(etcdctlFound)('etcdctl 3.4', () => {
+describe.runIf(hasEtcdctl)('etcdctl 3.4', () => {
   it('puts, reads and deletes through every member', async () => {
     for (const member of plan) {
       expect(await etcdctl([member], 'put', `k/${member.name}`, '1')).toBe('OK\n');
@@ -62,7 +62,7 @@ describe.runIf(etcdctlFound)('etcdctl 3.4', () => {
     await etcdctl(plan, ...asRoot, 'auth', 'disable');
 
     expect(userLists).toEqual(Array.from({ length: 9 }, () => ['root']));
-    const paths = readdirSync(cluster.folder, { recursive: true, withFileTypes: true })
+    const paths = readdirSync(cluster.dir, { recursive: true, withFileTypes: true })
       .filter((entry) => entry.isFile())
       .map((entry) => join(entry.parentPath, entry.name));
     const files = paths.map((path) => readFileSync(path));

@@ -3,9 +3,9 @@
 // $urlc, because etcd drops a change from another member while its leader is still applying the
 // previous one. $ida and $peera are a member's ID and peer URL, and $new is the member that was
 // added last.
-import { exchange, get, membersOf } from '../support/exchange.js';
-import type { Answer, ListedMember } from '../support/exchange.js';
-import { showShape } from './masks.js';
+import { exchange, get, listMembers } from '../support/exchange.js';
+import type { RawResponse, ListedMember } from '../support/exchange.js';
+import { formatShape } from './masks.js';
 import type { Sequence } from './sequence.js';
 
 export class ClusterPlayer {
@@ -19,8 +19,8 @@ export class ClusterPlayer {
   }
 
   /** `url` is the client URL of any of the three members. */
-  static async on(url: string): Promise<ClusterPlayer> {
-    const members = await membersOf(url);
+  static async connect(url: string): Promise<ClusterPlayer> {
+    const members = await listMembers(url);
     const leader = JSON.parse((await get(url, '/v2/members/leader')).body) as ListedMember;
     const others = members.filter(({ id }) => id !== leader.id);
     const placeholders = new Map<string, string>();
@@ -36,7 +36,7 @@ export class ClusterPlayer {
 
   async play(sequence: Sequence): Promise<readonly (readonly string[])[]> {
     const responses: string[][] = [];
-    for (const { asked: requestLines } of sequence.steps)
+    for (const { request: requestLines } of sequence.steps)
       responses.push(await this.#step(requestLines.at(-1) ?? ''));
     return responses;
   }
@@ -56,7 +56,7 @@ export class ClusterPlayer {
     if (method !== 'GET' && path.startsWith('/v2/members') && response.status < 300) {
       await get(this.#url, '/v2/keys/?quorum=true');
     }
-    const formatted = shape === undefined ? this.#formatBody(response) : showShape(response.body);
+    const formatted = shape === undefined ? this.#formatBody(response) : formatShape(response.body);
     return [String(response.status), ...(formatted === '' ? [] : [formatted])];
   }
 
@@ -72,7 +72,7 @@ export class ClusterPlayer {
    * Restores the placeholders and sorts the members, because etcd orders them by ID and IDs differ
    * on every run.
    */
-  #formatBody({ body }: Answer): string {
+  #formatBody({ body }: RawResponse): string {
     let formatted = body.trimEnd();
     const placeholdersByValue = new Map(
       [...this.#placeholders].map(([name, text]) => [text, name]),

@@ -1,11 +1,11 @@
 // Normalizes responses for recording. Values that vary between runs are masked, indexes are
 // relative to the start of the sequence, and common headers are reduced to one word each.
-import type { Answer } from '../support/exchange.js';
+import type { RawResponse } from '../support/exchange.js';
 
 /** The run-specific values that are masked. */
 export type Scope = {
   /** The store index before the sequence. */
-  readonly base: number;
+  readonly baseIndex: number;
   /** The directory that the sequence works in, such as "/s17x". */
   readonly directory: string;
   readonly memberId: string;
@@ -33,13 +33,13 @@ const omittedHeaders = new Set([
 ]);
 
 /** Formats a head as, for example, "201 json cluster index=+1 raft", followed by other headers as name=value. */
-export function showHead({ status, headers }: Omit<Answer, 'body'>, scope: Scope): string {
+export function formatHead({ status, headers }: Omit<RawResponse, 'body'>, scope: Scope): string {
   const fields = [String(status)];
   const type = headers['content-type'];
   if (type !== undefined) fields.push(contentTypeNames[type] ?? `type=${type}`);
   if (/^[0-9a-f]{1,16}$/.test(headers['x-etcd-cluster-id'] ?? '')) fields.push('cluster');
   const index = headers['x-etcd-index'];
-  if (index !== undefined) fields.push(`index=${toRelativeIndex(index, scope.base)}`);
+  if (index !== undefined) fields.push(`index=${toRelativeIndex(index, scope.baseIndex)}`);
   if (/^\d+$/.test(headers['x-raft-index'] ?? '')) fields.push('raft');
   if (/^\d+$/.test(headers['x-raft-term'] ?? '')) fields.push('term');
   const otherHeaders = Object.entries(headers)
@@ -51,25 +51,25 @@ export function showHead({ status, headers }: Omit<Answer, 'body'>, scope: Scope
 }
 
 /** Formats a body as one line. */
-export function showBody(body: string, scope: Scope): string {
+export function formatBody(body: string, scope: Scope): string {
   const masked = body
     // Collapse long runs first, so that the other patterns scan a few bytes instead of two million.
     .replace(/(.)\1{199,}/g, (run) => `{${run[0] ?? ''}*${run.length}}`)
     .replace(/"expiration":"[^"]*"/g, '"expiration":"*"')
     .replace(/"ttl":(-?\d+)/g, (_all, ttl: string) => `"ttl":${roundTtl(Number(ttl))}`)
     .replace(/"(modifiedIndex|createdIndex|index)":(\d+)/g, (_all, name: string, value: string) => {
-      return `"${name}":${toRelativeIndex(value, scope.base)}`;
+      return `"${name}":${toRelativeIndex(value, scope.baseIndex)}`;
     })
-    .replace(/0\d{19}/g, (name) => `<${toRelativeIndex(name, scope.base)}>`)
+    .replace(/0\d{19}/g, (name) => `<${toRelativeIndex(name, scope.baseIndex)}>`)
     .replace(/\[\d+ != \d+\]|\[\d+\/\d+\]/g, (comparison) => {
-      return comparison.replace(/\d+/g, (value) => toRelativeIndex(value, scope.base));
+      return comparison.replace(/\d+/g, (value) => toRelativeIndex(value, scope.baseIndex));
     })
     .replaceAll('\n', '\\n');
   return insertPlaceholders(masked, scope);
 }
 
 /** Replaces values with their types, as in {"a":string,"b":[number]}. */
-export function showShape(body: string): string {
+export function formatShape(body: string): string {
   return describeShape(JSON.parse(body));
 }
 

@@ -2,9 +2,9 @@
 // removed afterward, so that one server can serve them all.
 import { Agent } from 'node:http';
 import type { IncomingMessage } from 'node:http';
-import { exchange, formType, get, open, parsed } from '../support/exchange.js';
-import type { Answer, Asked } from '../support/exchange.js';
-import { showBody, showHead, showShape } from './masks.js';
+import { exchange, formType, get, open, parseV2Response } from '../support/exchange.js';
+import type { RawResponse, RawRequest } from '../support/exchange.js';
+import { formatBody, formatHead, formatShape } from './masks.js';
 import type { Scope } from './masks.js';
 import { isMarked } from './sequence.js';
 import type { Sequence } from './sequence.js';
@@ -28,7 +28,7 @@ export class Player {
   }
 
   /** `url` must be a fresh single-member cluster. Some history is written to it first. */
-  static async on(url: string, { writes = warmUpWrites } = {}): Promise<Player> {
+  static async connect(url: string, { writes = warmUpWrites } = {}): Promise<Player> {
     const memberList = JSON.parse((await get(url, '/v2/members')).body) as {
       readonly members: readonly [{ readonly id: string; readonly peerURLs: readonly [string] }];
     };
@@ -53,11 +53,11 @@ export class Player {
     const { id: memberId, peerUrl } = this.#member;
     const baseIndex = await fetchStoreIndex(this.#url);
     const responses: string[][] = [];
-    const run = new SequenceRun(this.#url, { base: baseIndex, directory, memberId, peerUrl });
+    const run = new SequenceRun(this.#url, { baseIndex, directory, memberId, peerUrl });
     try {
       for (const step of sequence.steps) {
         if (options.skipMarked && isMarked(step)) responses.push(['(not compared)']);
-        else responses.push(await run.step(step.asked));
+        else responses.push(await run.step(step.request));
       }
     } finally {
       run.close();
@@ -79,7 +79,7 @@ class SequenceRun {
   constructor(url: string, scope: Scope) {
     this.#url = url;
     this.#scope = scope;
-    this.#index = scope.base;
+    this.#index = scope.baseIndex;
   }
 
   async step(requestLines: readonly string[]): Promise<string[]> {
@@ -100,7 +100,7 @@ class SequenceRun {
         return [];
       case 'shape': {
         const response = await exchange(this.#url, { method: name, path: this.#resolvePath(path) });
-        return [showHead(response, this.#scope), showShape(response.body)];
+        return [formatHead(response, this.#scope), formatShape(response.body)];
       }
       default:
         return this.#send(line, headerLines);
@@ -114,8 +114,8 @@ class SequenceRun {
   async #send(line: string, headerLines: readonly string[]): Promise<string[]> {
     const response = await exchange(this.#url, this.#parseRequest(line, headerLines));
     this.#trackState(response);
-    const body = showBody(response.body, this.#scope);
-    return [showHead(response, this.#scope), ...(body === '' ? [] : [body])];
+    const body = formatBody(response.body, this.#scope);
+    return [formatHead(response, this.#scope), ...(body === '' ? [] : [body])];
   }
 
   async #watch(name: string, path: string): Promise<string[]> {
@@ -124,9 +124,9 @@ class SequenceRun {
     this.#watches.set(name, { response, lines: readLines(response) });
     const head = {
       status: response.statusCode ?? 0,
-      headers: response.headers as Answer['headers'],
+      headers: response.headers as RawResponse['headers'],
     };
-    return [showHead(head, this.#scope)];
+    return [formatHead(head, this.#scope)];
   }
 
   /** Returns the watch's next line, which may lack its newline, or "(the end)". */
@@ -134,16 +134,16 @@ class SequenceRun {
     const watch = this.#watches.get(name);
     if (watch === undefined) throw new Error(`no watch named ${name}`);
     const next = await watch.lines.next();
-    return next.done === true ? '(the end)' : showBody(next.value, this.#scope);
+    return next.done === true ? '(the end)' : formatBody(next.value, this.#scope);
   }
 
-  #trackState(response: Answer): void {
+  #trackState(response: RawResponse): void {
     this.#index = Number(response.headers['x-etcd-index'] ?? this.#index);
     if (!response.body.startsWith('{"action"')) return;
-    this.#lastKey = parsed(response).node?.key ?? '';
+    this.#lastKey = parseV2Response(response).node?.key ?? '';
   }
 
-  #parseRequest(line: string, headerLines: readonly string[]): Asked {
+  #parseRequest(line: string, headerLines: readonly string[]): RawRequest {
     const match = /^> (\S+) (\S+)(?: @(\{.*?\}|\S+))?(?: \[(.*?)\])?(?: (.*))?$/.exec(line);
     if (match === null) throw new Error(`not a request: ${line}`);
     const [, method = '', path = '', credentials, type, body] = match;
@@ -166,7 +166,7 @@ class SequenceRun {
   }
 
   #substitute(line: string): string {
-    const indexes = { index: this.#index, base: this.#scope.base };
+    const indexes = { index: this.#index, base: this.#scope.baseIndex };
     return line
       .replace(
         /\$(index|base)(?:([+-])(\d+))?/g,

@@ -4,7 +4,7 @@ import { parseSequences, renderSequences } from './sequence.js';
 import type { Sequence, Step } from './sequence.js';
 
 /** With UPDATE_GOLDENS=1, marked steps are recorded from Corral, and all others from etcd if it is installed. */
-export const recording = process.env['UPDATE_GOLDENS'] === '1';
+export const isRecording = process.env['UPDATE_GOLDENS'] === '1';
 
 /** Replaces the responses of the selected steps with those in `actual`. The other steps stay unchanged. */
 export function record(
@@ -12,7 +12,7 @@ export function record(
   actual: readonly Sequence[],
   isSelected: (step: Step) => boolean,
 ): void {
-  if (!recording) return;
+  if (!isRecording) return;
   const updated = parseSequences(readFileSync(path, 'utf8')).map(({ name, steps }) => {
     const played = actual.find((sequence) => sequence.name === name);
     return {

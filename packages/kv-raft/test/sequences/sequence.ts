@@ -26,8 +26,8 @@
 
 export type Step = {
   /** The `~` marks, the request line and its headers. */
-  readonly asked: readonly string[];
-  readonly answer: readonly string[];
+  readonly request: readonly string[];
+  readonly response: readonly string[];
 };
 
 export type Sequence = { readonly name: string; readonly steps: readonly Step[] };
@@ -46,24 +46,21 @@ export function renderSequences(sequences: readonly Sequence[]): string {
 function renderSequence({ name, steps }: Sequence): string {
   return [
     `== ${name}`,
-    ...steps.flatMap(({ asked: request, answer: response }) => [...request, ...response]),
+    ...steps.flatMap(({ request, response }) => [...request, ...response]),
   ].join('\n');
 }
 
 /** Whether Corral intentionally differs from etcd 3.4 in this step. */
 export function isMarked(step: Step): boolean {
-  return step.asked.some((line) => line.startsWith('~ '));
+  return step.request.some((line) => line.startsWith('~ '));
 }
 
 /** Returns the same sequence with other responses. */
-export function withAnswers(
+export function withResponses(
   sequence: Sequence,
   responses: readonly (readonly string[])[],
 ): Sequence {
-  const steps = sequence.steps.map(({ asked: request }, i) => ({
-    asked: request,
-    answer: responses[i] ?? [],
-  }));
+  const steps = sequence.steps.map(({ request }, i) => ({ request, response: responses[i] ?? [] }));
   return { name: sequence.name, steps };
 }
 
@@ -72,7 +69,7 @@ export function withoutMarked({ name, steps }: Sequence): Sequence {
   return {
     name,
     steps: steps.map((step) =>
-      isMarked(step) ? { asked: step.asked, answer: ['(not compared)'] } : step,
+      isMarked(step) ? { request: step.request, response: ['(not compared)'] } : step,
     ),
   };
 }
@@ -80,14 +77,14 @@ export function withoutMarked({ name, steps }: Sequence): Sequence {
 function parseSequence(text: string): Sequence {
   const [title = '', ...lines] = text.split('\n');
   if (!title.startsWith('== ')) throw new Error(`not a sequence title: ${title}`);
-  const steps: { asked: string[]; answer: string[] }[] = [];
+  const steps: { request: string[]; response: string[] }[] = [];
   for (const line of lines) {
     const last = steps.at(-1);
-    const isComplete = last === undefined || last.asked.some((text) => text.startsWith('> '));
-    if (/^[~>] /.test(line) && isComplete) steps.push({ asked: [line], answer: [] });
+    const isComplete = last === undefined || last.request.some((text) => text.startsWith('> '));
+    if (/^[~>] /.test(line) && isComplete) steps.push({ request: [line], response: [] });
     else if (last === undefined) throw new Error(`a response without a request: ${line}`);
-    else if (/^[~>+] /.test(line)) last.asked.push(line);
-    else last.answer.push(line);
+    else if (/^[~>+] /.test(line)) last.request.push(line);
+    else last.response.push(line);
   }
   return { name: title.slice(3), steps };
 }

@@ -2,7 +2,7 @@
 import { Socket } from 'node:net';
 import type { Caller } from '../../src/api/v3/calls/callers.js';
 
-export const anyone: Caller = {
+export const anonymousCaller: Caller = {
   metadata: { get: () => undefined },
   socket: new Socket(),
   onCancel: undefined,

@@ -2,14 +2,14 @@
 import type { SnapshotInProgress } from '@corral/store';
 
 /** An `ApplyListener` that ignores all events. */
-export const nobody = {
+export const noopListener = {
   onRequest: () => undefined,
   onMembership: () => undefined,
   onClusterData: () => undefined,
 };
 
 /** Returns a snapshot as chunks of about `chunkBytes` each. */
-export function snapshotOf(
+export function takeSnapshot(
   state: { beginSnapshot(): SnapshotInProgress },
   chunkBytes = 64,
 ): Uint8Array[] {

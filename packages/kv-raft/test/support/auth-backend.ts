@@ -6,16 +6,16 @@ import type { Backend, RequestFailure } from '../../src/member/backend.js';
 
 export type AuthBackend = Pick<Backend, 'auth' | 'store' | 'write' | 'readBarrier'> & {
   /** Called before each `write`. */
-  before: ((command: Command) => void) | undefined;
+  beforeWrite: ((command: Command) => void) | undefined;
   /** If set, every write and read barrier fails with this error. */
   failure: RequestFailure | undefined;
   /** The paths passed to `write`. */
-  readonly written: string[];
+  readonly writtenPaths: string[];
   /** Applies a write as if it came from another member. */
   apply(command: Command): void;
 };
 
-export function authBackend(): AuthBackend {
+export function createAuthBackend(): AuthBackend {
   const store = new Store({ namespaces: ['/0', '/1'] });
   const auth = new AuthState(store);
   const writtenPaths: string[] = [];
@@ -29,14 +29,14 @@ export function authBackend(): AuthBackend {
   const backend: AuthBackend = {
     store,
     auth,
-    written: writtenPaths,
-    before: undefined,
+    writtenPaths,
+    beforeWrite: undefined,
     failure: undefined,
     apply: (command) => void run(command),
     write(command) {
       const { failure } = backend;
       if (failure !== undefined) return Promise.resolve({ ok: false, failure });
-      backend.before?.(command);
+      backend.beforeWrite?.(command);
       if ('path' in command) writtenPaths.push(command.path);
       return Promise.resolve(run(command));
     },
@@ -49,6 +49,6 @@ export function authBackend(): AuthBackend {
 }
 
 /** Builds a command that sets a key without a TTL. */
-export function setFile(path: string, value: string): Command & { readonly kind: 'set' } {
+export function setKeyCommand(path: string, value: string): Command & { readonly kind: 'set' } {
   return { kind: 'set', path, value, dir: false, expiration: undefined, refresh: false };
 }

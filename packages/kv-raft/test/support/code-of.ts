@@ -1,5 +1,5 @@
 /** Returns the code of the error that `run` throws, or 'no error'. */
-export function codeOf(run: () => unknown): string {
+export function thrownErrorCode(run: () => unknown): string {
   try {
     run();
     return 'no error';

@@ -5,16 +5,16 @@ import type { Entry } from '@corral/raft';
 import type { SnapshotInProgress } from '@corral/store';
 import { LongCommand } from '../../src/member/machine.js';
 import type { Machine } from '../../src/member/machine.js';
-import { decodeV3Command, isRequest } from '../../src/disk/request-codec.js';
+import { decodeV3Command, isValidRequest } from '../../src/disk/request-codec.js';
 import type { V3Command } from '../../src/disk/request-codec.js';
 
 export type CounterState = { readonly total: number; readonly terms: readonly number[] };
 
-export function add(amount: number): V3Command {
+export function addCommand(amount: number): V3Command {
   return { type: 1, bytes: Buffer.from([amount]) };
 }
 
-export function addSlowly(amount: number): V3Command {
+export function slowAddCommand(amount: number): V3Command {
   return { type: 2, bytes: Buffer.from([amount]) };
 }
 
@@ -23,7 +23,7 @@ export class Counter implements Machine {
   content: CounterState = { total: 0, terms: [] };
 
   accepts(data: Uint8Array): boolean {
-    return isRequest(data) && decodeV3Command(data).type <= 2;
+    return isValidRequest(data) && decodeV3Command(data).type <= 2;
   }
 
   apply({ data, term }: Entry): number | LongCommand {

@@ -2,7 +2,7 @@
 import type { Entry, HardState } from '@corral/raft';
 import { encodeChangeContext } from '../../src/member/members.js';
 import { encodeRequest } from '../../src/disk/request-codec.js';
-import { add } from './counter.js';
+import { addCommand } from './counter.js';
 
 export const identity = { clusterId: 'c1', memberId: 'a1' };
 
@@ -28,18 +28,21 @@ export function memberEntry(index: number, node: string): Entry {
 }
 
 /** Builds an entry that removes a member. */
-export function removal(index: number, node: string): Entry {
+export function removalEntry(index: number, node: string): Entry {
   const { change, ...entry } = memberEntry(index, node);
   return { ...entry, change: change && { ...change, kind: 'remove' } };
 }
 
 /** Builds an entry with a v3 command for a `Counter`. */
-export function ofV3(index: number): Entry {
-  const data = encodeRequest({ session: 7, sequence: index, low: 1 }, { kind: 'v3', ...add(1) });
+export function counterEntry(index: number): Entry {
+  const data = encodeRequest(
+    { session: 7, sequence: index, low: 1 },
+    { kind: 'v3', ...addCommand(1) },
+  );
   return { index, term: 1, kind: 'command', data, change: undefined };
 }
 
-export function hard(term: number, commit = 0, vote?: string): HardState {
+export function makeHardState(term: number, commit = 0, vote?: string): HardState {
   return { term, vote, commit };
 }
 
@@ -63,6 +66,6 @@ export function setEntry(
 }
 
 /** Formats each entry as "index.term text", for comparing logs. */
-export function texts(log: readonly Entry[]): string[] {
+export function formatEntries(log: readonly Entry[]): string[] {
   return log.map(({ index, term, data }) => `${index}.${term} ${Buffer.from(data).toString()}`);
 }

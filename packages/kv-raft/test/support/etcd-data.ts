@@ -7,29 +7,29 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 import { poll, systemClock } from '@corral/kit';
 import { RecordingLog } from '@corral/kit/testing';
 import type { RunningMember } from '../../src/server.js';
-import { exchange, form, get } from './exchange.js';
-import type { V2Answer, V2Node } from './exchange.js';
-import { singleMemberWords, start } from './member.js';
+import { exchange, sendForm, get } from './exchange.js';
+import type { V2Response, V2Node } from './exchange.js';
+import { singleMemberArgs, startFromArgs } from './member.js';
 
 /** Starts a Corral member on a data directory that etcd may have written. */
-export function startOn(
+export function startWithDataDir(
   dataDir: string,
   args: readonly string[] = [],
   log = new RecordingLog(),
 ): Promise<RunningMember> {
-  return start([...singleMemberWords(dataDir), ...args], log);
+  return startFromArgs([...singleMemberArgs(dataDir), ...args], log);
 }
 
-export type Served = {
+export type V2State = {
   readonly index: number;
   /** All keys, without their constantly changing TTLs, and with expiration times truncated to seconds. */
   readonly tree: V2Node;
 };
 
-export async function served(url: string): Promise<Served> {
+export async function readV2State(url: string): Promise<V2State> {
   const response = await get(url, '/v2/keys/?recursive=true&sorted=true');
   const stableBody = response.body.replace(/"ttl":\d+,/g, '').replace(/\.\d+Z"/g, 'Z"');
-  const { node: tree = {} } = JSON.parse(stableBody) as V2Answer;
+  const { node: tree = {} } = JSON.parse(stableBody) as V2Response;
   return { index: Number(response.headers['x-etcd-index']), tree };
 }
 
@@ -37,9 +37,9 @@ export async function served(url: string): Promise<Served> {
  * Performs every kind of write, including `rounds` * 10 simple sets. Also creates users, roles and
  * a key that expires.
  */
-export async function fill(url: string, rounds: number): Promise<void> {
+export async function writeV2Data(url: string, rounds: number): Promise<void> {
   const put = (key: string, body: string): Promise<unknown> => {
-    return form(url, 'PUT', `/v2/keys/${key}`, body);
+    return sendForm(url, 'PUT', `/v2/keys/${key}`, body);
   };
   const putJson = (path: string, body: unknown): Promise<unknown> => {
     const headers = { 'Content-Type': 'application/json' };
@@ -55,8 +55,8 @@ export async function fill(url: string, rounds: number): Promise<void> {
   await put('app/color?prevValue=blue', 'value=never');
   await put('app/once?prevExist=false', 'value=first');
   await put('_hidden', 'value=h');
-  await form(url, 'POST', '/v2/keys/queue', 'value=job-1');
-  await form(url, 'POST', '/v2/keys/queue', 'value=job-2');
+  await sendForm(url, 'POST', '/v2/keys/queue', 'value=job-1');
+  await sendForm(url, 'POST', '/v2/keys/queue', 'value=job-2');
   await exchange(url, { method: 'DELETE', path: '/v2/keys/app/many?recursive=true' });
   await put('app/many/again', 'value=1');
   const kv = { read: ['/app/*'], write: ['/app/*'] };
@@ -85,11 +85,11 @@ export function checksums(dir: string): Readonly<Record<string, string>> {
  * A data directory packed into one small file, without the WAL's preallocated space. `served` is
  * what etcd returned for it.
  */
-type Fixture = { readonly served: Served; readonly files: Readonly<Record<string, string>> };
+type Fixture = { readonly served: V2State; readonly files: Readonly<Record<string, string>> };
 
 const fixturePath = join(import.meta.dirname, '../fixtures/etcd-3.4.json');
 
-export function writeFixture(dataDir: string, state: Served): void {
+export function writeFixture(dataDir: string, state: V2State): void {
   const names = Object.keys(checksums(dataDir)).filter((name) => /\.(wal|snap)$/.test(name));
   const files = names.map((name) => {
     const bytes = readFileSync(join(dataDir, name));
@@ -102,7 +102,7 @@ export function writeFixture(dataDir: string, state: Served): void {
 }
 
 /** Unpacks the fixture into `dataDir`, and returns the state that the real etcd served from it. */
-export function layFixture(dataDir: string): Served {
+export function unpackFixture(dataDir: string): V2State {
   const fixture = JSON.parse(readFileSync(fixturePath, 'utf8')) as Fixture;
   for (const [name, text] of Object.entries(fixture.files)) {
     mkdirSync(dirname(join(dataDir, name)), { recursive: true });

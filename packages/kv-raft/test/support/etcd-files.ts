@@ -4,9 +4,9 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { extendCrc32c } from '@corral/kit';
 import { segmentName } from '../../src/disk/segment.js';
-import { frame, message } from '../../src/etcd-data/write-log.js';
+import { frameRecord, encodeMessage } from '../../src/etcd-data/write-log.js';
 
-export { message };
+export { encodeMessage };
 
 export type V2Request = {
   readonly method: string;
@@ -28,7 +28,7 @@ export function v2Request(request: V2Request): Buffer {
   const { method, path = '', value = '', dir = false, recursive = false } = request;
   const { prevExist, prevValue = '', prevIndex = 0, refresh, expiration = 0, time = 0 } = request;
   const nanoseconds = (ms: number): bigint => BigInt(ms) * 1_000_000n;
-  return message({
+  return encodeMessage({
     1: 0x7f00_0000_0000_0001n,
     2: method,
     3: path,
@@ -52,7 +52,7 @@ export function v2Request(request: V2Request): Buffer {
 /** Encodes a raftpb.ConfChange. `type` is 0 for add, 1 for remove and 2 for update. */
 export function memberChange(type: number, id: bigint, peerUrl = '', extraJson = ''): Buffer {
   const context = `{"id":${id},"peerURLs":[${JSON.stringify(peerUrl)}],"name":""${extraJson}}`;
-  return message({ 1: 1, 2: type, 3: id, 4: type === 1 ? undefined : context });
+  return encodeMessage({ 1: 1, 2: type, 3: id, 4: type === 1 ? undefined : context });
 }
 
 export type LogEntry = { readonly type?: number; readonly data: Buffer };
@@ -65,11 +65,11 @@ export class EtcdLogWriter {
   #name = '';
   #crc = 0;
   #index = 0;
-  #hardState = message({ 1: 1, 2: 0, 3: 0 });
+  #hardState = encodeMessage({ 1: 1, 2: 0, 3: 0 });
 
   constructor(options: { readonly memberId: bigint; readonly version: 2 | 3 }) {
     this.#padded = options.version === 3;
-    this.#metadata = message({ 1: options.memberId, 2: 0xc1n });
+    this.#metadata = encodeMessage({ 1: options.memberId, 2: 0xc1n });
     this.cut();
   }
 
@@ -86,20 +86,20 @@ export class EtcdLogWriter {
     for (const { type = 0, data } of entries) {
       this.#index += 1;
       const dataField = data.length === 0 ? undefined : data;
-      this.record(2, message({ 1: type, 2: term, 3: this.#index, 4: dataField }));
+      this.record(2, encodeMessage({ 1: type, 2: term, 3: this.#index, 4: dataField }));
     }
-    this.#hardState = message({ 1: term, 2: 1, 3: commit });
+    this.#hardState = encodeMessage({ 1: term, 2: 1, 3: commit });
     this.record(3, this.#hardState);
   }
 
   /** Makes `index` the index of the next entry, as when a new leader overwrites the log. */
-  goBackTo(index: number): void {
+  rewindTo(index: number): void {
     this.#index = index - 1;
   }
 
   record(type: number, data: Buffer | undefined): void {
     this.#crc = extendCrc32c(this.#crc, data ?? Buffer.alloc(0));
-    this.append(frame(message({ 1: type, 2: this.#crc, 3: data }), this.#padded));
+    this.append(frameRecord(encodeMessage({ 1: type, 2: this.#crc, 3: data }), this.#padded));
   }
 
   append(bytes: Buffer): void {
@@ -125,7 +125,7 @@ export class EtcdLogWriter {
 
 /** Encodes a snapshot file that contains `store` as JSON. */
 export function snapshotFile(index: number, term: number, store: unknown): Buffer {
-  const meta = message({ 1: message({ 1: 1 }), 2: index, 3: term });
-  const data = message({ 1: JSON.stringify(store), 2: meta });
-  return message({ 1: extendCrc32c(0, data), 2: data });
+  const meta = encodeMessage({ 1: encodeMessage({ 1: 1 }), 2: index, 3: term });
+  const data = encodeMessage({ 1: JSON.stringify(store), 2: meta });
+  return encodeMessage({ 1: extendCrc32c(0, data), 2: data });
 }

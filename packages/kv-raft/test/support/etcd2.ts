@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { poll, systemClock } from '@corral/kit';
 import { freePorts } from '@corral/kit/testing';
 import { afterAll, beforeAll } from 'vitest';
-import { settled, temporaryDirectory } from './member.js';
-import { cleanEnvironment, endChild } from './programs.js';
+import { waitForStartup, temporaryDirectory } from './member.js';
+import { cleanEnvironment, stopChild } from './programs.js';
 
 export const etcd2Bin = join(import.meta.dirname, '../../bin/etcd2.js');
 
@@ -20,9 +20,9 @@ export type Etcd2 = AsyncDisposable & {
   /** Returns the lines logged so far. */
   readonly log: () => readonly LogLine[];
   /** Waits for a log line that contains `text`. */
-  logged(text: string): Promise<LogLine>;
+  waitForLog(text: string): Promise<LogLine>;
   /** Waits for the process to exit, and returns the exit code or the signal name. */
-  ended(): Promise<number | NodeJS.Signals>;
+  waitForExit(): Promise<number | NodeJS.Signals>;
 };
 
 export function spawnEtcd2(
@@ -48,7 +48,7 @@ export function spawnEtcd2(
     stdout: () => stdout,
     stderr: () => stderr,
     log,
-    logged: (text) =>
+    waitForLog: (text) =>
       poll(
         () => {
           const line = log().find((candidate) => candidate.msg.includes(text));
@@ -59,11 +59,11 @@ export function spawnEtcd2(
         },
         { what: `the log line "${text}"`, timeoutMs: 30_000, clock: systemClock },
       ),
-    async ended() {
+    async waitForExit() {
       if (child.exitCode === null && child.signalCode === null) await once(child, 'close');
       return child.signalCode ?? child.exitCode ?? -1;
     },
-    [Symbol.asyncDispose]: () => endChild(child, 'SIGKILL'),
+    [Symbol.asyncDispose]: () => stopChild(child, 'SIGKILL'),
   };
 }
 
@@ -71,7 +71,7 @@ export function spawnEtcd2(
  * Groups resources for `await using`, so that they are disposed of before those declared earlier,
  * such as their directory.
  */
-export function ending(resources: readonly AsyncDisposable[]): AsyncDisposable {
+export function disposeAll(resources: readonly AsyncDisposable[]): AsyncDisposable {
   return {
     async [Symbol.asyncDispose]() {
       await Promise.all(resources.map((resource) => resource[Symbol.asyncDispose]()));
@@ -81,24 +81,24 @@ export function ending(resources: readonly AsyncDisposable[]): AsyncDisposable {
 
 export type SharedCluster = {
   /** Contains each member's data directory, named after the member. */
-  folder: string;
+  dir: string;
   readonly plan: ClusterMember[];
   readonly processes: Etcd2[];
 };
 
 /** Starts three etcd2 processes that all tests of a file share. The result is empty until `beforeAll` has run. */
 export function sharedCluster(...extraArgs: readonly string[]): SharedCluster {
-  const cluster: SharedCluster = { folder: '', plan: [], processes: [] };
+  const cluster: SharedCluster = { dir: '', plan: [], processes: [] };
   const { plan, processes } = cluster;
   let directory: AsyncDisposable | undefined;
   beforeAll(async () => {
     const tempDir = await temporaryDirectory();
     directory = tempDir;
-    cluster.folder = tempDir.path;
+    cluster.dir = tempDir.path;
     plan.push(...(await planCluster(tempDir.path, ['a', 'b', 'c'])));
-    processes.push(...plan.map(({ words: args }) => spawnEtcd2([...args, ...extraArgs])));
-    await Promise.all(processes.map((etcd) => etcd.logged('published')));
-    await Promise.all(plan.map(({ url }) => settled(url)));
+    processes.push(...plan.map(({ args }) => spawnEtcd2([...args, ...extraArgs])));
+    await Promise.all(processes.map((etcd) => etcd.waitForLog('published')));
+    await Promise.all(plan.map(({ url }) => waitForStartup(url)));
   }, 60_000);
   afterAll(async () => {
     for (const etcd of processes) await etcd[Symbol.asyncDispose]();
@@ -111,7 +111,7 @@ export type ClusterMember = {
   readonly name: string;
   readonly url: string;
   readonly peerUrl: string;
-  readonly words: readonly string[];
+  readonly args: readonly string[];
 };
 
 /** Builds the flags for the members of a static cluster, on ports that are currently free. */
@@ -128,7 +128,7 @@ export async function planCluster(
   const initialCluster = members.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(',');
   return members.map((member) => ({
     ...member,
-    words: [
+    args: [
       '-name',
       member.name,
       '-data-dir',

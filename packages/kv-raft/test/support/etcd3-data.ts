@@ -11,13 +11,13 @@ import { freePorts } from '@corral/kit/testing';
 import { expect } from 'vitest';
 import type { V3Machine } from '../../src/api/v3/machine/v3-machine.js';
 import { checksums } from './etcd-data.js';
-import { cleanEnvironment, endChild } from './programs.js';
+import { cleanEnvironment, stopChild } from './programs.js';
 import { V3Client } from './v3-client.js';
 
 const allKeys = { key: '\0', rangeEnd: '\0' };
 
 /** The v3 state of an etcd, as its API reports it. */
-export type Recorded = {
+export type V3State = {
   readonly revision: number;
   /** Each key with its value, revisions, version and lease. */
   readonly keys: readonly string[];
@@ -43,7 +43,7 @@ function formatKeyValue(kv: KeyValue): string {
 }
 
 /** Writes every kind of data, some of it after a compaction, and returns the resulting state. Enables auth last. */
-export async function fillV3(url: string): Promise<Recorded> {
+export async function writeV3Data(url: string): Promise<V3State> {
   using client = new V3Client(url);
   await client.call('leaseGrant', { id: 7n, ttl: 5_000 });
   for (const value of ['1', '2', '3']) await client.call('put', { key: 'a', value, lease: 7n });
@@ -74,7 +74,7 @@ export async function fillV3(url: string): Promise<Recorded> {
 }
 
 /** Reads the state as root, from an etcd that has auth enabled. */
-export async function servedV3(url: string): Promise<Recorded> {
+export async function readV3State(url: string): Promise<V3State> {
   using client = new V3Client(url);
   const { token } = await client.call('authenticate', { name: 'root', password: 'pw' });
   return await queryState(client, { token });
@@ -83,7 +83,7 @@ export async function servedV3(url: string): Promise<Recorded> {
 async function queryState(
   client: V3Client,
   metadata: Readonly<Record<string, string>> = {},
-): Promise<Recorded> {
+): Promise<V3State> {
   const current = await client.call('range', allKeys, metadata);
   const { revision } = current.header!;
   const past = await client.call('range', { ...allKeys, revision: revision - 1 }, metadata);
@@ -101,11 +101,14 @@ async function queryState(
 }
 
 /** The extra fields expected from `readImportedState`: auth is enabled, and the password is a bcrypt hash. */
-export const guarded = { isGuarded: true, hash: expect.stringMatching(/^\$2[aby]\$/) as string };
+export const expectedAuthState = {
+  isAuthEnabled: true,
+  hash: expect.stringMatching(/^\$2[aby]\$/) as string,
+};
 
 /** Reads the same state from the state machine that the data was imported into. */
-export function recordedOf({ store, auth }: V3Machine): Recorded & {
-  readonly isGuarded: boolean;
+export function readImportedState({ store, auth }: V3Machine): V3State & {
+  readonly isAuthEnabled: boolean;
   readonly hash: string;
 } {
   const readKeys = (revision: number): readonly string[] => {
@@ -120,7 +123,7 @@ export function recordedOf({ store, auth }: V3Machine): Recorded & {
     leases: store.leases().map(({ id }) => String(id)),
     users: [...auth.userNames()].sort(),
     roles: [...auth.roleNames()].sort(),
-    isGuarded: auth.enabled,
+    isAuthEnabled: auth.enabled,
     hash: auth.user('alice')?.password ?? '',
   };
 }
@@ -129,10 +132,7 @@ export function recordedOf({ store, auth }: V3Machine): Recorded & {
 export async function withEtcd(
   program: string,
   dir: string,
-  {
-    signal,
-    words: args = [],
-  }: { readonly signal: NodeJS.Signals; readonly words?: readonly string[] },
+  { signal, args = [] }: { readonly signal: NodeJS.Signals; readonly args?: readonly string[] },
   use: (url: string) => Promise<void>,
 ): Promise<string> {
   const dataDir = join(dir, 'default.etcd');
@@ -157,7 +157,7 @@ export async function withEtcd(
     await poll(() => probeHealth(url), { what: 'a leader', timeoutMs: 30_000, clock: systemClock });
     await use(url);
   } finally {
-    await endChild(child, signal);
+    await stopChild(child, signal);
   }
   return dataDir;
 }
@@ -168,7 +168,7 @@ async function probeHealth(url: string): Promise<true | undefined> {
 }
 
 /** Returns the major and minor version of `program`, such as "3.5". */
-export function lineOfRelease(program: string): string {
+export function readMinorVersion(program: string): string {
   const { stdout } = spawnSync(program, ['--version'], {
     env: cleanEnvironment(),
     encoding: 'utf8',
@@ -184,10 +184,10 @@ export const recordedReleases = readdirSync(fixturesDir).flatMap((name) => {
   return release === undefined ? [] : [release];
 });
 
-type Fixture = { readonly served: Recorded; readonly files: Readonly<Record<string, string>> };
+type Fixture = { readonly served: V3State; readonly files: Readonly<Record<string, string>> };
 
 /** Saves a data directory as a fixture, without the preallocated space at the end of the WAL. */
-export function recordFolder(release: string, dataDir: string, state: Recorded): void {
+export function recordFixture(release: string, dataDir: string, state: V3State): void {
   const files = Object.keys(checksums(dataDir))
     .filter((name) => !name.endsWith('.tmp'))
     .map((name) => {
@@ -202,7 +202,7 @@ export function recordFolder(release: string, dataDir: string, state: Recorded):
   writeFileSync(path, `${JSON.stringify(fixture, undefined, 1)}\n`);
 }
 
-export function layRecorded(release: string, dataDir: string): Recorded {
+export function unpackRecordedFixture(release: string, dataDir: string): V3State {
   const path = join(fixturesDir, `etcd-${release}-v3.json`);
   const { served: state, files } = JSON.parse(readFileSync(path, 'utf8')) as Fixture;
   for (const [name, text] of Object.entries(files)) {

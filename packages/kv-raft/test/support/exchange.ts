@@ -1,28 +1,28 @@
 // Helpers for sending HTTP requests to a member, and the types of v2 API responses.
 import { exchange } from '@corral/etcd-client/testing';
-import type { Answer } from '@corral/etcd-client/testing';
+import type { RawResponse } from '@corral/etcd-client/testing';
 
-export { exchange, finish, open } from '@corral/etcd-client/testing';
-export type { Answer, Asked } from '@corral/etcd-client/testing';
+export { exchange, readResponse, open } from '@corral/etcd-client/testing';
+export type { RawResponse, RawRequest } from '@corral/etcd-client/testing';
 
 export const formType = 'application/x-www-form-urlencoded';
 
-export function get(baseUrl: string, path: string): Promise<Answer> {
+export function get(baseUrl: string, path: string): Promise<RawResponse> {
   return exchange(baseUrl, { method: 'GET', path });
 }
 
 /** Sends a request with a form-encoded body. */
-export function form(
+export function sendForm(
   baseUrl: string,
   method: string,
   path: string,
   body: string | Buffer,
-): Promise<Answer> {
+): Promise<RawResponse> {
   return exchange(baseUrl, { method, path, headers: { 'Content-Type': formType }, body });
 }
 
-export function parsed(response: Answer): V2Answer {
-  return JSON.parse(response.body) as V2Answer;
+export function parseV2Response(response: RawResponse): V2Response {
+  return JSON.parse(response.body) as V2Response;
 }
 
 export type ListedMember = {
@@ -33,7 +33,7 @@ export type ListedMember = {
 };
 
 /** Lists the members as the member at `url` sees them. */
-export async function membersOf(url: string): Promise<readonly ListedMember[]> {
+export async function listMembers(url: string): Promise<readonly ListedMember[]> {
   const { body } = await get(url, '/v2/members');
   return (JSON.parse(body) as { readonly members: readonly ListedMember[] }).members;
 }
@@ -49,7 +49,7 @@ export type V2Node = {
   readonly createdIndex?: number;
 };
 
-export type V2Answer = {
+export type V2Response = {
   readonly action?: string;
   readonly node?: V2Node;
   readonly prevNode?: V2Node;

@@ -10,10 +10,10 @@ export function fakeHash(password: string): string {
 
 export class FakeHasher implements PasswordHasher {
   /** The passwords passed to the hasher, in order. */
-  readonly asked: string[] = [];
+  readonly passwords: string[] = [];
   closed = false;
   /** Set to undefined to simulate an overloaded hasher. */
-  answer: 'hash' | undefined = 'hash';
+  result: 'hash' | undefined = 'hash';
   #held: (() => void)[] | undefined;
 
   /** Delays all results until `release` is called. */
@@ -41,9 +41,9 @@ export class FakeHasher implements PasswordHasher {
   }
 
   async #run(password: string): Promise<string | undefined> {
-    this.asked.push(password);
+    this.passwords.push(password);
     const held = this.#held;
     if (held !== undefined) await new Promise<void>((resolve) => held.push(resolve));
-    return this.answer === undefined ? undefined : fakeHash(password);
+    return this.result === undefined ? undefined : fakeHash(password);
   }
 }

@@ -3,7 +3,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { once } from 'node:events';
 
-export type FakeAnswer = {
+export type FakeResponse = {
   readonly status?: number;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string;
@@ -11,15 +11,15 @@ export type FakeAnswer = {
 export type FakeHttp = AsyncDisposable & {
   readonly url: string;
   /** Each request as "METHOD path body", in order. */
-  readonly asked: string[];
+  readonly requests: string[];
 };
 
 /**
  * `respond` receives the request in the format of `requests`. If it returns undefined, the server
  * never responds.
  */
-export async function fakeHttp(
-  respond: (requestLine: string) => FakeAnswer | undefined,
+export async function startFakeHttp(
+  respond: (requestLine: string) => FakeResponse | undefined,
 ): Promise<FakeHttp> {
   const requests: string[] = [];
   const server = createServer((request, response) => {
@@ -38,7 +38,7 @@ export async function fakeHttp(
   await once(server, 'listening');
   return {
     url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
-    asked: requests,
+    requests,
     async [Symbol.asyncDispose]() {
       server.close();
       server.closeAllConnections();

@@ -5,13 +5,13 @@ import net, { createServer } from 'node:net';
 import type { Server } from 'node:net';
 import { join } from 'node:path';
 import type { ManualClock } from '@corral/kit/testing';
-import { replace } from './replace.js';
+import { replaceBuiltin } from './replace.js';
 
 /**
  * Creates the stale lock of a killed process: the holder symlink, and a socket that nothing listens
  * on. Returns the socket's file name.
  */
-export async function leaveDead(dir: string, name = 'dead'): Promise<string> {
+export async function createStaleLock(dir: string, name = 'dead'): Promise<string> {
   const socketName = `.corral-lock.7.1.${name}.socket`;
   const server = createServer().listen(join(dir, 'live'));
   await new Promise((resolve) => server.once('listening', resolve));
@@ -23,8 +23,8 @@ export async function leaveDead(dir: string, name = 'dead'): Promise<string> {
 }
 
 /** Makes socket creation fail for the rest of the test, as it does on many network file systems. */
-export function withoutSockets(): void {
-  replace(net, 'createServer', () => () => {
+export function disableSockets(): void {
+  replaceBuiltin(net, 'createServer', () => () => {
     const server = new EventEmitter();
     const listen = (): void => void server.emit('error', new Error('EOPNOTSUPP'));
     return Object.assign(server, { listen }) as unknown as Server;
@@ -32,7 +32,7 @@ export function withoutSockets(): void {
 }
 
 /** Advances `clock` in steps of 250 ms until `work` settles, and calls `onStep` before each step. */
-export async function passing<T>(
+export async function runWithClock<T>(
   clock: ManualClock,
   work: Promise<T>,
   onStep: () => unknown = () => undefined,

@@ -8,47 +8,47 @@ import type { Entry, Message, NodeId } from '@corral/raft';
 import type { EtcdServer } from '../../src/member/etcd-server.js';
 import type { EtcdServerOptions } from '../../src/member/etcd-server-options.js';
 import type { HostMessage, PeerAddress, Transport } from '../../src/peer/transport.js';
-import { hard, memberEntry } from './entries.js';
+import { makeHardState, memberEntry } from './entries.js';
 import { MemoryStorage } from './memory-storage.js';
-import { TestCluster, turns } from './test-cluster.js';
+import { TestCluster, runEventLoop } from './test-cluster.js';
 
 /** A Raft core that records what it is told about peer connections and snapshots. */
 class RecordingCore extends RaftNode {
-  readonly told: string[] = [];
+  readonly reports: string[] = [];
 
   override reportReachable(node: NodeId): void {
-    this.told.push(`${node} is reachable`);
+    this.reports.push(`${node} is reachable`);
     super.reportReachable(node);
   }
 
   override reportUnreachable(node: NodeId): void {
-    this.told.push(`${node} is unreachable`);
+    this.reports.push(`${node} is unreachable`);
     super.reportUnreachable(node);
   }
 
   override reportSnapshot(node: NodeId, arrived: boolean): void {
-    this.told.push(`the snapshot for ${node} ${arrived ? 'arrived' : 'is lost'}`);
+    this.reports.push(`the snapshot for ${node} ${arrived ? 'arrived' : 'is lost'}`);
     super.reportSnapshot(node, arrived);
   }
 }
 
 /** The leader, unless the test makes the member itself lead. */
 const leader = 'b2';
-export const firstMembers: readonly Entry[] = [leader, 'a1', 'c3'].map((id, i) =>
+export const bootstrapEntries: readonly Entry[] = [leader, 'a1', 'c3'].map((id, i) =>
   memberEntry(i + 1, id),
 );
 
-type SentMessage = (Message | HostMessage) & { readonly to: NodeId; readonly at: number };
+type SentMessage = (Message | HostMessage) & { readonly to: NodeId; readonly time: number };
 
-export class LoneMember implements Transport {
-  readonly all: TestCluster;
+export class MemberHarness implements Transport {
+  readonly cluster: TestCluster;
   readonly clock: ManualClock;
   readonly storage: MemoryStorage;
   readonly server: EtcdServer;
   readonly fatal: readonly unknown[];
   readonly sent: SentMessage[] = [];
   /** Every peer list that the member has passed to `setPeers`. */
-  readonly peers: (readonly PeerAddress[])[] = [];
+  readonly peerLists: (readonly PeerAddress[])[] = [];
   readonly levels: number[] = [];
   removed: readonly NodeId[] = [];
   isClosed = false;
@@ -58,29 +58,33 @@ export class LoneMember implements Transport {
   /** Starts with `entries` in the log, of which the first `commit` are applied. */
   constructor(
     options: Partial<EtcdServerOptions> = {},
-    entries = firstMembers,
-    commit = firstMembers.length,
+    entries = bootstrapEntries,
+    commit = bootstrapEntries.length,
   ) {
     const identity = { clusterId: 'c1', memberId: 'a1' };
-    this.storage = new MemoryStorage(identity, entries, hard(entries.at(-1)?.term ?? 0, commit));
+    this.storage = new MemoryStorage(
+      identity,
+      entries,
+      makeHardState(entries.at(-1)?.term ?? 0, commit),
+    );
     const makeCore: EtcdServerOptions['makeCore'] = (...args) =>
       (this.#core = new RecordingCore(...args));
     const cluster = new TestCluster([], { makeTransport: () => this, makeCore, ...options });
-    this.all = cluster;
+    this.cluster = cluster;
     this.clock = cluster.clock;
-    const { server, fatal } = cluster.start('a1', this.storage);
+    const { server, fatalErrors } = cluster.start('a1', this.storage);
     this.server = server;
-    this.fatal = fatal;
+    this.fatal = fatalErrors;
     onTestFinished(() => server.close());
   }
 
   /** Returns and clears the reports that the core has received. */
-  told(): string[] {
-    return this.#core?.told.splice(0) ?? [];
+  takeCoreReports(): string[] {
+    return this.#core?.reports.splice(0) ?? [];
   }
 
   /** Returns the messages of one kind sent since the last call, and discards the others. */
-  take<Kind extends SentMessage['kind']>(
+  takeSent<Kind extends SentMessage['kind']>(
     kind: Kind,
   ): Extract<SentMessage, { readonly kind: Kind }>[] {
     const hasKind = (
@@ -89,56 +93,63 @@ export class LoneMember implements Transport {
     return this.sent.splice(0).filter(hasKind);
   }
 
-  async up(id: NodeId, level?: number): Promise<void> {
+  async connectPeer(id: NodeId, level?: number): Promise<void> {
     this.#connected.add(id);
     this.server.onPeerUp(id, level);
-    await turns();
+    await runEventLoop();
   }
 
-  async down(id: NodeId): Promise<void> {
+  async disconnectPeer(id: NodeId): Promise<void> {
     this.#connected.delete(id);
     this.server.onPeerDown(id, 'lost');
-    await turns();
+    await runEventLoop();
   }
 
   /** Connects both peers, and makes b2 the leader. */
-  async follows(term = 5): Promise<void> {
-    for (const id of [leader, 'c3']) if (!this.#connected.has(id)) await this.up(id);
-    await this.hears({ kind: 'heartbeat', term, readRound: 0, commit: 0 });
+  async becomeFollower(term = 5): Promise<void> {
+    for (const id of [leader, 'c3']) if (!this.#connected.has(id)) await this.connectPeer(id);
+    await this.receive({ kind: 'heartbeat', term, readRound: 0, commit: 0 });
   }
 
   /** Makes the member the leader by a leadership transfer from b2. No peer has acknowledged its first entry yet. */
-  async leads(term = 5): Promise<void> {
-    await this.follows(term);
-    await this.hears({ kind: 'timeoutNow', term });
-    await this.hears({ kind: 'voteReply', term: term + 1, preVote: false, granted: true });
+  async becomeLeader(term = 5): Promise<void> {
+    await this.becomeFollower(term);
+    await this.receive({ kind: 'timeoutNow', term });
+    await this.receive({ kind: 'voteReply', term: term + 1, preVote: false, granted: true });
   }
 
-  async hears(message: Record<string, unknown> & { readonly kind: Message['kind'] }) {
+  async receive(message: Record<string, unknown> & { readonly kind: Message['kind'] }) {
     this.server.onMessage({ from: leader, to: 'a1', ...message } as unknown as Message);
-    await turns();
+    await runEventLoop();
   }
 
   /** Delivers an append from the leader, with `commit` as its commit index. */
-  async gets(entries: readonly Entry[], commit = 0, term = 5): Promise<void> {
+  async receiveEntries(entries: readonly Entry[], commit = 0, term = 5): Promise<void> {
     const prevIndex = (entries[0]?.index ?? 1) - 1;
-    const prevTerm = prevIndex <= firstMembers.length ? 1 : term;
+    const prevTerm = prevIndex <= bootstrapEntries.length ? 1 : term;
     const entriesInTerm = entries.map((entry) => ({ ...entry, term }));
-    await this.hears({ kind: 'append', term, prevIndex, prevTerm, entries: entriesInTerm, commit });
+    await this.receive({
+      kind: 'append',
+      term,
+      prevIndex,
+      prevTerm,
+      entries: entriesInTerm,
+      commit,
+    });
   }
 
   // Transport
 
   send(messages: readonly Message[]): void {
-    for (const message of messages) this.sent.push({ ...message, at: this.clock.now() });
+    for (const message of messages) this.sent.push({ ...message, time: this.clock.now() });
   }
 
   sendHost(to: NodeId, message: HostMessage): void {
-    this.sent.push({ ...message, to, at: this.clock.now() });
+    this.sent.push({ ...message, to, time: this.clock.now() });
   }
 
   setPeers(peers: readonly PeerAddress[]): void {
-    this.peers.push(peers);
+    this.peerLists.push(peers);
   }
 
   setRemoved(ids: ReadonlySet<NodeId>): void {

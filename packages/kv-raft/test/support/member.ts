@@ -21,7 +21,7 @@ export type TestMember = AsyncDisposable & {
   readonly memberId: string;
   readonly clusterId: string;
   readonly log: RecordingLog;
-  readonly levels: string[];
+  readonly logLevels: string[];
 };
 
 /** Creates a temporary directory that is removed on disposal. */
@@ -56,7 +56,7 @@ export function startOptions(
 }
 
 /** Starts a member from command-line arguments. Throws if it starts as a proxy instead. */
-export async function start(
+export async function startFromArgs(
   args: readonly string[],
   log = new RecordingLog(),
   overrides: Partial<StartOptions> = {},
@@ -71,7 +71,7 @@ export async function start(
  * Returns the flags for a single member on ephemeral ports. `peerUrl` only identifies the member,
  * and is never dialed.
  */
-export function singleMemberWords(dataDir: string, peerUrl = 'http://127.0.0.1:2380'): string[] {
+export function singleMemberArgs(dataDir: string, peerUrl = 'http://127.0.0.1:2380'): string[] {
   return [
     '--name',
     'one',
@@ -98,11 +98,11 @@ export async function startSingleMember(
   const directory = await temporaryDirectory();
   const log = new RecordingLog();
   const logLevels: string[] = [];
-  const allArgs = [...singleMemberWords(directory.path), ...args];
+  const allArgs = [...singleMemberArgs(directory.path), ...args];
   const overrides = { setLogLevel: (level: string) => void logLevels.push(level) };
-  const member = await start(allArgs, log, overrides, program);
+  const member = await startFromArgs(allArgs, log, overrides, program);
   const url = member.clientUrls[0]!;
-  await settled(url);
+  await waitForStartup(url);
   return {
     url,
     clientUrls: member.clientUrls,
@@ -110,7 +110,7 @@ export async function startSingleMember(
     memberId: member.memberId,
     clusterId: member.clusterId,
     log,
-    levels: logLevels,
+    logLevels,
     [Symbol.asyncDispose]: () => stopAndCleanUp(member, directory),
   };
 }
@@ -134,7 +134,7 @@ async function stopAndCleanUp(member: RunningMember, directory: AsyncDisposable)
 }
 
 /** Waits for the three writes of a new member: its membership, its attributes and the cluster version. */
-export async function settled(url: string): Promise<void> {
+export async function waitForStartup(url: string): Promise<void> {
   await poll(
     async () => {
       const response = await exchange(url, { method: 'HEAD', path: '/v2/keys' }).catch(

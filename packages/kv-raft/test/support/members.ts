@@ -8,14 +8,17 @@ import type { DataDirOptions } from '../../src/disk/data-dir.js';
 import type { DiskFs } from '../../src/disk/disk-fs.js';
 import type { FileStorage } from '../../src/disk/file-storage.js';
 import type { RecoveredState } from '../../src/disk/storage.js';
-import { hard, identity } from './entries.js';
+import { makeHardState, identity } from './entries.js';
 import { MemoryDisk } from './memory-disk.js';
 
 export const dataDir = '/data';
-export const walFolder = `${dataDir}/member/wal`;
-export const snapFolder = `${dataDir}/member/snap`;
+export const walDir = `${dataDir}/member/wal`;
+export const snapDir = `${dataDir}/member/snap`;
 
-export function options(fs: DiskFs, overrides: Partial<DataDirOptions> = {}): DataDirOptions {
+export function dataDirOptions(
+  fs: DiskFs,
+  overrides: Partial<DataDirOptions> = {},
+): DataDirOptions {
   return {
     dataDir,
     clock: new ManualClock(),
@@ -28,30 +31,30 @@ export function options(fs: DiskFs, overrides: Partial<DataDirOptions> = {}): Da
   };
 }
 
-export async function create(
+export async function createStorage(
   fs: DiskFs,
   member: { readonly entries?: readonly Entry[]; readonly hardState?: HardState } = {},
   overrides: Partial<DataDirOptions> = {},
 ): Promise<void> {
-  const { entries = [], hardState = hard(0) } = member;
-  await createMember(options(fs, overrides), { identity, hardState, entries });
+  const { entries = [], hardState = makeHardState(0) } = member;
+  await createMember(dataDirOptions(fs, overrides), { identity, hardState, entries });
 }
 
-export async function open(
+export async function openStorage(
   fs: DiskFs,
   overrides: Partial<DataDirOptions> & { readonly logger?: Logger } = {},
 ): Promise<{ readonly recovered: RecoveredState; readonly storage: FileStorage }> {
-  return openMember(options(fs, overrides), () => undefined);
+  return openMember(dataDirOptions(fs, overrides), () => undefined);
 }
 
 /** Creates and opens a new member's storage on an in-memory disk. */
-export async function openNew(
-  member: Parameters<typeof create>[1] = {},
+export async function openNewStorage(
+  member: Parameters<typeof createStorage>[1] = {},
   overrides: Partial<DataDirOptions> = {},
 ): Promise<{ readonly disk: MemoryDisk; readonly storage: FileStorage }> {
   const disk = new MemoryDisk();
-  await create(disk, member);
-  const { storage } = await open(disk, overrides);
+  await createStorage(disk, member);
+  const { storage } = await openStorage(disk, overrides);
   return { disk, storage };
 }
 
@@ -65,7 +68,7 @@ export async function save(
 }
 
 /** Writes and commits a snapshot with one chunk of `text`. */
-export async function snapshot(
+export async function saveSnapshot(
   storage: FileStorage,
   meta: { readonly index: number; readonly term: number },
   text: string,
@@ -78,7 +81,7 @@ export async function snapshot(
 }
 
 /** Installs a snapshot from the leader, which replaces the entire log. */
-export async function install(
+export async function installSnapshot(
   storage: FileStorage,
   meta: { readonly index: number; readonly term: number },
   text: string,

@@ -5,8 +5,8 @@
 // nth operation, or to fail one call with an errno.
 import { basename, dirname } from 'node:path';
 import type { Prng } from '@corral/kit';
-import { contentOf } from '../../src/disk/disk-fs.js';
-import type { DiskFile, DiskFs, FileContent, Opening } from '../../src/disk/disk-fs.js';
+import { toFileContent } from '../../src/disk/disk-fs.js';
+import type { DiskFile, DiskFs, FileContent, OpenMode } from '../../src/disk/disk-fs.js';
 
 export const sectorBytes = 512;
 
@@ -46,7 +46,7 @@ export class MemoryDisk implements DiskFs {
   /** Like `intercept`, but called when a file is read or an existing file is opened. */
   interceptRead: (path: string) => void = () => undefined;
   readonly operations: Operation[] = [];
-  readonly opened = new Set<DiskFile>();
+  readonly openFiles = new Set<DiskFile>();
   readonly #root: Directory;
 
   constructor(root: Directory = emptyDirectory()) {
@@ -109,7 +109,7 @@ export class MemoryDisk implements DiskFs {
     inode.durable = Buffer.from(bytes);
   }
 
-  async open(path: string, mode: Opening): Promise<DiskFile> {
+  async open(path: string, mode: OpenMode): Promise<DiskFile> {
     await Promise.resolve();
     if (mode === 'create') {
       this.#recordOperation('create', path);
@@ -159,17 +159,17 @@ export class MemoryDisk implements DiskFs {
       },
       close: async () => {
         await Promise.resolve();
-        this.opened.delete(handle);
+        this.openFiles.delete(handle);
       },
     };
-    this.opened.add(handle);
+    this.openFiles.add(handle);
     return handle;
   }
 
   async readFile(path: string): Promise<FileContent> {
     await Promise.resolve();
     this.interceptRead(path);
-    return contentOf(Buffer.from(this.#file(path).cached));
+    return toFileContent(Buffer.from(this.#file(path).cached));
   }
 
   readNow(path: string, length: number, position: number): Buffer {

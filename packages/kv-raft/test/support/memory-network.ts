@@ -14,7 +14,7 @@ import type {
   PeerAddress,
   PeerDownReason,
   PeerStats,
-  SnapshotBytes,
+  SnapshotFiles,
   Transport,
   TransportEvents,
 } from '../../src/peer/transport.js';
@@ -25,7 +25,7 @@ export class MemoryNetwork {
   readonly #members = new Map<NodeId, Member>();
   readonly #isolated = new Set<NodeId>();
   /** Messages for which this returns true are dropped. */
-  drops: (message: Message | HostMessage, from: NodeId, to: NodeId) => boolean = () => false;
+  shouldDrop: (message: Message | HostMessage, from: NodeId, to: NodeId) => boolean = () => false;
   /**
    * Members that are partitioned while their connections stay open. Their messages, in both
    * directions, arrive when the partition heals.
@@ -33,7 +33,7 @@ export class MemoryNetwork {
   #stalled: ReadonlySet<NodeId> = new Set();
   #delayed: (() => void)[] = [];
 
-  join(self: NodeId, events: TransportEvents, snapshots: SnapshotBytes): MemoryTransport {
+  join(self: NodeId, events: TransportEvents, snapshots: SnapshotFiles): MemoryTransport {
     const transport = new MemoryTransport(this, self, snapshots);
     this.#members.set(self, { transport, events });
     return transport;
@@ -41,7 +41,7 @@ export class MemoryNetwork {
 
   leave(self: NodeId, reason: PeerDownReason = 'lost'): void {
     this.#members.delete(self);
-    for (const [, { transport }] of this.#members) transport.lookAt(self, reason);
+    for (const [, { transport }] of this.#members) transport.updateConnection(self, reason);
   }
 
   /** Disconnects a member from all others, or reconnects it. */
@@ -49,7 +49,8 @@ export class MemoryNetwork {
     if (isolated) this.#isolated.add(id);
     else this.#isolated.delete(id);
     for (const [a, { transport }] of this.#members) {
-      for (const b of this.#members.keys()) if (a === id || b === id) transport.lookAt(b, reason);
+      for (const b of this.#members.keys())
+        if (a === id || b === id) transport.updateConnection(b, reason);
     }
   }
 
@@ -65,25 +66,25 @@ export class MemoryNetwork {
   }
 
   /** Calls `deliver` when the message arrives. */
-  carry(from: NodeId, to: NodeId, deliver: () => void): void {
+  scheduleDelivery(from: NodeId, to: NodeId, deliver: () => void): void {
     if (this.#stalled.has(from) || this.#stalled.has(to)) this.#delayed.push(deliver);
     else setImmediate(deliver);
   }
 
   /** Returns `other` if it is running, neither member is isolated, and it accepts `self` as a peer. */
-  reachable(self: NodeId, other: NodeId): Member | undefined {
+  findReachable(self: NodeId, other: NodeId): Member | undefined {
     if (this.#isolated.has(self) || this.#isolated.has(other) || self === other) return undefined;
     const member = this.#members.get(other);
-    return member?.transport.wants(self) === true ? member : undefined;
+    return member?.transport.acceptsPeer(self) === true ? member : undefined;
   }
 
   events(self: NodeId): TransportEvents | undefined {
     return this.#members.get(self)?.events;
   }
 
-  changed(self: NodeId): void {
+  onPeersChanged(self: NodeId): void {
     for (const [id, { transport }] of this.#members) {
-      if (id !== self) transport.lookAt(self, 'lost');
+      if (id !== self) transport.updateConnection(self, 'lost');
     }
   }
 }
@@ -91,37 +92,37 @@ export class MemoryNetwork {
 export class MemoryTransport implements Transport {
   readonly #network: MemoryNetwork;
   readonly #self: NodeId;
-  readonly #snapshots: SnapshotBytes;
+  readonly #snapshots: SnapshotFiles;
   readonly #peers = new Set<NodeId>();
   readonly #up = new Set<NodeId>();
   #started: ReadonlySet<NodeId> = new Set();
   #removed: ReadonlySet<NodeId> = new Set();
 
-  constructor(network: MemoryNetwork, self: NodeId, snapshots: SnapshotBytes) {
+  constructor(network: MemoryNetwork, self: NodeId, snapshots: SnapshotFiles) {
     this.#network = network;
     this.#self = self;
     this.#snapshots = snapshots;
   }
 
-  wants(id: NodeId): boolean {
+  acceptsPeer(id: NodeId): boolean {
     return this.#peers.has(id) && !this.#removed.has(id);
   }
 
   /** Whether this member's handshake would tell `id` that it has started before. */
-  saysStarted(id: NodeId): boolean {
+  knowsStarted(id: NodeId): boolean {
     return this.#started.has(id);
   }
 
   /** Reports the connection to `id` as up or down if its state has changed. */
-  lookAt(id: NodeId, reason: PeerDownReason): void {
-    const other = this.#peers.has(id) ? this.#network.reachable(this.#self, id) : undefined;
+  updateConnection(id: NodeId, reason: PeerDownReason): void {
+    const other = this.#peers.has(id) ? this.#network.findReachable(this.#self, id) : undefined;
     const isReachable = other !== undefined;
     if (isReachable === this.#up.has(id)) return;
     if (isReachable) this.#up.add(id);
     else this.#up.delete(id);
     const events = this.#network.events(this.#self);
     setImmediate(() => {
-      if (other?.transport.saysStarted(this.#self) === true) events?.onStartedBefore();
+      if (other?.transport.knowsStarted(this.#self) === true) events?.onStartedBefore();
       if (isReachable) events?.onPeerUp(id);
       else events?.onPeerDown(id, reason);
     });
@@ -144,8 +145,8 @@ export class MemoryTransport implements Transport {
     const affectedIds = new Set([...this.#peers, ...ids]);
     this.#peers.clear();
     for (const id of ids) this.#peers.add(id);
-    for (const id of affectedIds) this.lookAt(id, 'lost');
-    this.#network.changed(this.#self);
+    for (const id of affectedIds) this.updateConnection(id, 'lost');
+    this.#network.onPeersChanged(this.#self);
   }
 
   setRemoved(ids: ReadonlySet<NodeId>): void {
@@ -172,10 +173,10 @@ export class MemoryTransport implements Transport {
   }
 
   #deliver(to: NodeId, message: Message | HostMessage, { type, parts }: Encoded): void {
-    if (!this.#up.has(to) || this.#network.drops(message, this.#self, to)) return;
+    if (!this.#up.has(to) || this.#network.shouldDrop(message, this.#self, to)) return;
     const payload = Buffer.concat(parts);
-    this.#network.carry(this.#self, to, () => {
-      const member = this.#network.reachable(this.#self, to);
+    this.#network.scheduleDelivery(this.#self, to, () => {
+      const member = this.#network.findReachable(this.#self, to);
       if (member === undefined) return;
       const raftMessage = decodeMessage(type, payload, { from: this.#self, to });
       if (raftMessage !== undefined) member.events.onMessage(raftMessage);
@@ -186,8 +187,8 @@ export class MemoryTransport implements Transport {
 
   async #sendSnapshot(message: Message & { readonly kind: 'snapshot' }): Promise<void> {
     const { to, meta } = message;
-    const member = this.#up.has(to) ? this.#network.reachable(this.#self, to) : undefined;
-    const dropped = this.#network.drops(message, this.#self, to);
+    const member = this.#up.has(to) ? this.#network.findReachable(this.#self, to) : undefined;
+    const dropped = this.#network.shouldDrop(message, this.#self, to);
     if (member !== undefined && !dropped) {
       const writer = await member.transport.#snapshots.create(meta);
       for await (const chunk of this.#snapshots.read(meta)) await writer.write(Buffer.from(chunk));

@@ -1,13 +1,13 @@
 // In-memory snapshot files for a transport to read and write.
 import type { SnapshotMeta } from '@corral/raft';
 import type { SnapshotWriter } from '../../src/disk/storage.js';
-import type { SnapshotBytes } from '../../src/peer/transport.js';
+import type { SnapshotFiles } from '../../src/peer/transport.js';
 
-export class MemorySnapshots implements SnapshotBytes {
+export class MemorySnapshots implements SnapshotFiles {
   /** The chunks of each snapshot, by log index. */
   readonly files = new Map<number, Uint8Array[]>();
-  open = 0;
-  abandoned = 0;
+  openWriters = 0;
+  abandonedWriters = 0;
   /** Called before each chunk is read or written. */
   beforeChunk: (operation: 'read' | 'write') => void | Promise<void> = () => undefined;
 
@@ -20,20 +20,20 @@ export class MemorySnapshots implements SnapshotBytes {
 
   create(meta: SnapshotMeta): Promise<SnapshotWriter> {
     const chunks: Uint8Array[] = [];
-    this.open += 1;
+    this.openWriters += 1;
     return Promise.resolve({
       write: async (chunk: Uint8Array) => {
         await this.beforeChunk('write');
         chunks.push(Buffer.from(chunk));
       },
       finish: () => {
-        this.open -= 1;
+        this.openWriters -= 1;
         this.files.set(meta.index, chunks);
         return Promise.resolve();
       },
       abandon: () => {
-        this.open -= 1;
-        this.abandoned += 1;
+        this.openWriters -= 1;
+        this.abandonedWriters += 1;
         return Promise.resolve();
       },
     });

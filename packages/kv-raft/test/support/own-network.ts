@@ -1,2 +1,2 @@
 /** The first three octets of the loopback addresses reserved for this process. `ProcessCluster` uses .1 to .9. */
-export const ownNetwork = `127.${20 + (process.pid % 200)}.${(process.pid >> 8) % 250}`;
+export const loopbackPrefix = `127.${20 + (process.pid % 200)}.${(process.pid >> 8) % 250}`;

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { poll, systemClock } from '@corral/kit';
 import { afterAll, onTestFinished } from 'vitest';
-import { ownNetwork } from './own-network.js';
+import { loopbackPrefix } from './own-network.js';
 
 const program = join(import.meta.dirname, '../../bin/etcd2.js');
 const isBuilt = existsSync(join(import.meta.dirname, '../../dist/main.js'));
@@ -26,19 +26,19 @@ function checkPrerequisite(isMet: boolean, missing: string): boolean {
 }
 
 /** The names, addresses and data directories of a cluster's members, and their running processes. */
-export class Machines {
-  readonly folder = mkdtempSync(join(tmpdir(), 'corral-etcd2-'));
+export class ProcessCluster {
+  readonly dir = mkdtempSync(join(tmpdir(), 'corral-etcd2-'));
   readonly #names: readonly string[];
-  readonly #running = new Map<Machine, string>();
+  readonly #running = new Map<MemberProcess, string>();
 
   private constructor(names: readonly string[]) {
     this.#names = names;
   }
 
   /** Creates a cluster that is cleaned up after the current test. */
-  static forTest(names: readonly string[]): Machines {
-    const cluster = new Machines(names);
-    onTestFinished(() => cluster.end());
+  static forTest(names: readonly string[]): ProcessCluster {
+    const cluster = new ProcessCluster(names);
+    onTestFinished(() => cluster.close());
     return cluster;
   }
 
@@ -46,29 +46,29 @@ export class Machines {
    * Returns a getter for a cluster that the current `describe` block shares. The cluster is created
    * on first use.
    */
-  static forAll(names: readonly string[]): () => Machines {
-    let cluster: Machines | undefined;
-    afterAll(() => cluster?.end());
-    return () => (cluster ??= new Machines(names));
+  static forSuite(names: readonly string[]): () => ProcessCluster {
+    let cluster: ProcessCluster | undefined;
+    afterAll(() => cluster?.close());
+    return () => (cluster ??= new ProcessCluster(names));
   }
 
-  async end(): Promise<void> {
+  async close(): Promise<void> {
     const running = [...this.#running.keys()];
     for (const member of running) member.child.kill('SIGKILL');
     await Promise.all(running.map(({ exit }) => exit));
-    rmSync(this.folder, { recursive: true, force: true });
+    rmSync(this.dir, { recursive: true, force: true });
   }
 
   dataDir(name: string): string {
-    return join(this.folder, name);
+    return join(this.dir, name);
   }
 
   clientUrl(name: string): string {
-    return `http://${ownNetwork}.${this.#names.indexOf(name) + 1}:2379`;
+    return `http://${loopbackPrefix}.${this.#names.indexOf(name) + 1}:2379`;
   }
 
   /** Starts a member. `straceArgs` are the strace arguments that inject disk errors. */
-  start(name: string, straceArgs: readonly string[] = []): Machine {
+  start(name: string, straceArgs: readonly string[] = []): MemberProcess {
     const peerUrl = (memberName: string): string =>
       this.clientUrl(memberName).replace(/2379$/, '2380');
     const flags = {
@@ -91,17 +91,17 @@ export class Machines {
       '-f',
       '-qq',
       '-o',
-      join(this.folder, `${name}.trace`),
+      join(this.dir, `${name}.trace`),
       ...straceArgs,
     ];
     const [file = '', ...args] = straceArgs.length === 0 ? command : [...tracer, ...command];
-    const member = new Machine(spawn(file, args, { stdio: ['ignore', 'ignore', 'pipe'] }));
+    const member = new MemberProcess(spawn(file, args, { stdio: ['ignore', 'ignore', 'pipe'] }));
     this.#running.set(member, name);
     void member.exit.then(() => this.#running.delete(member));
     return member;
   }
 
-  runs(name: string): boolean {
+  isRunning(name: string): boolean {
     return [...this.#running.values()].includes(name);
   }
 
@@ -111,7 +111,7 @@ export class Machines {
   }
 
   /** Waits until a linearizable read succeeds on the member. */
-  async serves(name: string): Promise<void> {
+  async waitUntilServing(name: string): Promise<void> {
     await poll(async () => ((await this.get(name, '')) === undefined ? undefined : true), {
       clock: systemClock,
       what: `${name} serves`,
@@ -149,7 +149,7 @@ export class Machines {
   }
 }
 
-export class Machine {
+export class MemberProcess {
   readonly child: ChildProcess;
   /** Resolves to the exit code or the signal name. */
   readonly exit: Promise<number | string>;

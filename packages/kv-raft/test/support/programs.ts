@@ -3,8 +3,8 @@ import { execFile, spawn, spawnSync } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
-import { settled, temporaryDirectory } from './member.js';
-import { ownNetwork } from './own-network.js';
+import { waitForStartup, temporaryDirectory } from './member.js';
+import { loopbackPrefix } from './own-network.js';
 
 /** PATH without this repository's commands. */
 const searchPath = (process.env['PATH'] ?? '')
@@ -21,13 +21,13 @@ export function cleanEnvironment(
 }
 
 function isInstalled(program: string): boolean {
-  if (versionOf(program).startsWith('3.4.')) return true;
+  if (readVersion(program).startsWith('3.4.')) return true;
   console.log(`${program} 3.4 is not installed: skipping the tests that need it`);
   return false;
 }
 
 /** Returns the program's version, or '' if it is not installed. */
-export function versionOf(program: string): string {
+export function readVersion(program: string): string {
   const env = cleanEnvironment({ ETCDCTL_API: '2' });
   const { stdout } = spawnSync(program, ['--version'], { env, encoding: 'utf8' });
   // `stdout` is null if the program does not exist.
@@ -35,19 +35,19 @@ export function versionOf(program: string): string {
 }
 
 /** Whether etcd and etcdctl 3.4 are installed (Debian packages etcd-server and etcd-client). */
-export const etcdFound = isInstalled('etcd');
-export const etcdctlFound = isInstalled('etcdctl');
+export const hasEtcd = isInstalled('etcd');
+export const hasEtcdctl = isInstalled('etcdctl');
 
-export const ownEtcdctl = join(import.meta.dirname, '../../../../node_modules/.bin/etcdctl');
+export const corralEtcdctl = join(import.meta.dirname, '../../../../node_modules/.bin/etcdctl');
 
-export type Ran = { readonly code: number; readonly stdout: string; readonly stderr: string };
+export type RunResult = { readonly code: number; readonly stdout: string; readonly stderr: string };
 
 /** Runs a program to completion. Does not reject on a nonzero exit code. */
 export function run(
   program: string,
   args: readonly string[],
   environment: Readonly<Record<string, string>> = {},
-): Promise<Ran> {
+): Promise<RunResult> {
   return new Promise((resolve) => {
     const options = { env: cleanEnvironment(environment) };
     execFile(program, args, options, (error, stdout, stderr) => {
@@ -57,7 +57,7 @@ export function run(
 }
 
 /** Sends `signal` to a child process, and waits for it to exit. */
-export async function endChild(child: ChildProcess, signal: NodeJS.Signals): Promise<void> {
+export async function stopChild(child: ChildProcess, signal: NodeJS.Signals): Promise<void> {
   if (child.exitCode !== null || child.signalCode !== null) return;
   const exited = once(child, 'exit');
   child.kill(signal);
@@ -73,14 +73,14 @@ export async function startEtcd(args: readonly string[] = []): Promise<
     readonly peerUrl: string;
     /** The data directory, unless `args` overrides it. Its parent directory is removed on disposal. */
     readonly dataDir: string;
-    end(signal: NodeJS.Signals): Promise<void>;
+    stop(signal: NodeJS.Signals): Promise<void>;
   }
 > {
   const directory = await temporaryDirectory();
   const dataDir = join(directory.path, 'real');
   // Give each instance its own address. Several start concurrently, and two could pick the same
   // free port.
-  const address = `${ownNetwork}.${10 + etcdsStarted}`;
+  const address = `${loopbackPrefix}.${10 + etcdsStarted}`;
   etcdsStarted += 1;
   const url = `http://${address}:2379`;
   const peerUrl = `http://${address}:2380`;
@@ -112,14 +112,14 @@ export async function startEtcd(args: readonly string[] = []): Promise<
     ],
     { stdio: 'ignore', env: cleanEnvironment() },
   );
-  await settled(url);
+  await waitForStartup(url);
   return {
     url,
     peerUrl,
     dataDir,
-    end: (signal) => endChild(child, signal),
+    stop: (signal) => stopChild(child, signal),
     async [Symbol.asyncDispose]() {
-      await endChild(child, 'SIGKILL');
+      await stopChild(child, 'SIGKILL');
       await directory[Symbol.asyncDispose]();
     },
   };

@@ -4,15 +4,15 @@ import { connect, createServer } from 'node:net';
 import type { AddressInfo, Server, Socket } from 'node:net';
 import { onTestFinished } from 'vitest';
 import { encodeJson, frameType } from '../../src/peer/codec.js';
-import type { Hello, HelloAnswer } from '../../src/peer/codec.js';
-import { FrameReader, frameHead, magic } from '../../src/peer/frame.js';
+import type { Hello, HelloResponse } from '../../src/peer/codec.js';
+import { FrameReader, encodeFrameHeader, magic } from '../../src/peer/frame.js';
 
 export type Frame = { readonly type: number; readonly payload: Buffer };
 
 /** Encodes one frame. */
 export function frame(type: number, payload: Uint8Array = new Uint8Array(0)): Buffer {
   const parts = payload.length === 0 ? [] : [payload];
-  return Buffer.concat([frameHead(type, parts), ...parts]);
+  return Buffer.concat([encodeFrameHeader(type, parts), ...parts]);
 }
 
 /** Encodes the first bytes that a dialing peer sends. */
@@ -22,11 +22,11 @@ export function helloBytes(hello: Partial<Record<keyof Hello, unknown>>): Buffer
   return Buffer.concat([magic, frame(frameType.hello, Buffer.concat(parts))]);
 }
 
-export const helloAccepted = frame(frameType.helloAnswer, Buffer.from('{"ok":true}'));
+export const helloAccepted = frame(frameType.helloResponse, Buffer.from('{"ok":true}'));
 
 /** Like `helloAccepted`, from a member whose clock shows `wallTime`. */
-export function helloAcceptedAt(wallTime: number): Buffer {
-  return frame(frameType.helloAnswer, Buffer.from(JSON.stringify({ ok: true, wallTime })));
+export function helloAcceptedWithClock(wallTime: number): Buffer {
+  return frame(frameType.helloResponse, Buffer.from(JSON.stringify({ ok: true, wallTime })));
 }
 
 export class RawConnection {
@@ -58,13 +58,13 @@ export class RawConnection {
   }
 
   /** Waits for the response to the hello, and returns it without `wallTime`. */
-  async answer(): Promise<HelloAnswer> {
+  async helloResponse(): Promise<HelloResponse> {
     for (;;) {
       const [firstFrame] = this.frames;
       if (firstFrame !== undefined) {
         const omitWallTime = (key: string, value: unknown): unknown =>
           key === 'wallTime' ? undefined : value;
-        return JSON.parse(firstFrame.payload.toString(), omitWallTime) as HelloAnswer;
+        return JSON.parse(firstFrame.payload.toString(), omitWallTime) as HelloResponse;
       }
       if (this.socket.destroyed) throw new Error('the connection closed without a response');
       await Promise.race([once(this.socket, 'data'), this.closed]);

@@ -1,7 +1,7 @@
 // Builds a `Ready` with defaults for the fields that a test does not set.
 import type { Ready } from '@corral/raft';
 
-export function ready(number: number, overrides: Partial<Ready> = {}): Ready {
+export function makeReady(number: number, overrides: Partial<Ready> = {}): Ready {
   return {
     number,
     hardState: undefined,

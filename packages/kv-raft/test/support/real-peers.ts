@@ -2,12 +2,12 @@
 import type { RequestListener } from 'node:http';
 import { onTestFinished } from 'vitest';
 import { seededPrng, systemClock } from '@corral/kit';
-import type { Clock, Dialling, TlsFiles } from '@corral/kit';
+import type { Clock, DialOptions, TlsFiles } from '@corral/kit';
 import { RecordingLog } from '@corral/kit/testing';
 import type { NodeId } from '@corral/raft';
-import { urlOf } from '@corral/server-kit';
+import { formatListenUrl } from '@corral/server-kit';
 import { entryLevel } from '../../src/disk/entry-level.js';
-import { addressOf, bindPeerListeners } from '../../src/peer/peer-listeners.js';
+import { boundAddress, bindPeerListeners } from '../../src/peer/peer-listeners.js';
 import { PeerTransport } from '../../src/peer/peer-transport.js';
 import { MemorySnapshots } from './memory-snapshots.js';
 import { RecordingEvents } from './recording-events.js';
@@ -41,7 +41,7 @@ export async function startPeer(
     /** If set, the peer listens on HTTPS. */
     readonly tls?: TlsFiles;
     /** Overrides the dial options, for example to dial with another certificate. */
-    readonly dialling?: Partial<Dialling>;
+    readonly dialling?: Partial<DialOptions>;
   } = {},
 ): Promise<RealPeer> {
   const log = new RecordingLog();
@@ -60,7 +60,7 @@ export async function startPeer(
     clock: options.clock ?? systemClock,
     logger: log,
     prng: seededPrng(id.charCodeAt(0)),
-    dialling: {
+    dialOptions: {
       dialMap: (host) => host,
       secureContext: tls && (() => tls.dialContext()),
       ...options.dialling,
@@ -72,12 +72,21 @@ export async function startPeer(
   onTestFinished(() => transport.close());
   const [server] = servers;
   if (server === undefined) throw new Error('no listener');
-  const { host, port } = addressOf(server);
-  return { id, host, port, url: urlOf({ host, port, secure }), transport, events, snapshots, log };
+  const { host, port } = boundAddress(server);
+  return {
+    id,
+    host,
+    port,
+    url: formatListenUrl({ host, port, secure }),
+    transport,
+    events,
+    snapshots,
+    log,
+  };
 }
 
 /** Gives each transport the addresses of all the others. */
-export function introduce(peers: readonly RealPeer[]): void {
+export function connectPeers(peers: readonly RealPeer[]): void {
   for (const peer of peers) {
     const others = peers.filter((other) => other !== peer);
     peer.transport.setPeers(others.map(({ id, url }) => ({ id, peerUrls: [url] })));

@@ -7,7 +7,7 @@ import { onTestFinished } from 'vitest';
  * `module` is the default export of a built-in module. The original function is restored when the
  * current test finishes.
  */
-export function replace<M extends object, K extends keyof M>(
+export function replaceBuiltin<M extends object, K extends keyof M>(
   module: M,
   name: K,
   createReplacement: (original: M[K]) => M[K],

@@ -5,10 +5,10 @@ import { ManualClock } from '@corral/kit/testing';
 import type { Entry, Message, Ready, Role, SnapshotMeta } from '@corral/raft';
 import { RaftHost } from '../../src/member/raft-host.js';
 import type { HostListener, HostedCore, HostedState } from '../../src/member/raft-host.js';
-import { entry, hard, identity } from './entries.js';
+import { entry, makeHardState, identity } from './entries.js';
 import { MemoryStorage } from './memory-storage.js';
-import { ready } from './ready.js';
-import { turns } from './test-cluster.js';
+import { makeReady } from './ready.js';
+import { runEventLoop } from './test-cluster.js';
 
 const formatKinds = (messages: readonly Message[]): string =>
   messages.map(({ kind }) => kind).join();
@@ -17,7 +17,7 @@ const formatKinds = (messages: readonly Message[]): string =>
 class FakeState implements HostedState {
   appliedIndex = 0;
   /** Whether restoring a snapshot takes two steps instead of one. */
-  pauses = true;
+  yieldsInRestore = true;
   #stepsLeft = 0;
   readonly #lines: string[];
 
@@ -45,7 +45,7 @@ class FakeState implements HostedState {
   *restoreInParts({ index }: SnapshotMeta): Generator<undefined, void> {
     this.#stepsLeft = 0;
     this.#lines.push(`restore ${index}`);
-    if (this.pauses) yield;
+    if (this.yieldsInRestore) yield;
     this.#lines.push(`restored ${index}`);
     this.appliedIndex = index;
   }
@@ -54,7 +54,7 @@ class FakeState implements HostedState {
 export class ScriptedHost {
   readonly lines: string[] = [];
   readonly clock = new ManualClock();
-  readonly storage = new MemoryStorage(identity, [], hard(0));
+  readonly storage = new MemoryStorage(identity, [], makeHardState(0));
   readonly state = new FakeState(this.lines);
   readonly core: HostedCore & { leader: string | undefined; role: Role };
   readonly host: RaftHost;
@@ -73,7 +73,7 @@ export class ScriptedHost {
       role: 'follower',
       term: 3,
       hasReady: () => this.#readys.length > 0,
-      ready: () => this.#readys.shift() ?? ready(0),
+      ready: () => this.#readys.shift() ?? makeReady(0),
       saved: (number) => record(`saved ${number}`),
       tick: () => record('tick'),
       wake: (token) => record(`wake ${token}`),
@@ -109,7 +109,7 @@ export class ScriptedHost {
       stats: { onSend: () => undefined },
       applier: state,
       snapshotter: {
-        installed: (index, bytes) => record(`snapshot ${index} has ${bytes} bytes`),
+        onInstalled: (index, bytes) => record(`snapshot ${index} has ${bytes} bytes`),
         maybeStart: () => undefined,
       },
       clock,
@@ -121,37 +121,37 @@ export class ScriptedHost {
   }
 
   /** Queues a Ready for the core to return. */
-  wants(overrides: Partial<Ready>): void {
+  queueReady(overrides: Partial<Ready>): void {
     this.#readyNumber += 1;
-    this.#readys.push(ready(this.#readyNumber, overrides));
+    this.#readys.push(makeReady(this.#readyNumber, overrides));
   }
 
   /** Runs one pass of the event loop, and returns the lines that it recorded. */
-  async pass(): Promise<string[]> {
+  async runPass(): Promise<string[]> {
     for (const run of this.#deferred.splice(0)) run();
-    await turns(3);
+    await runEventLoop(3);
     return this.lines.splice(0);
   }
 
   /** Runs passes until nothing is deferred, and returns the lines of each pass. */
-  async passes(): Promise<string[][]> {
+  async runUntilIdle(): Promise<string[][]> {
     const linesPerPass: string[][] = [];
-    while (this.#deferred.length > 0) linesPerPass.push(await this.pass());
+    while (this.#deferred.length > 0) linesPerPass.push(await this.runPass());
     return linesPerPass;
   }
 
-  async started(): Promise<this> {
+  async start(): Promise<this> {
     this.host.start();
-    await this.passes();
+    await this.runUntilIdle();
     this.lines.length = 0;
     return this;
   }
 
   /** Queues a Ready, and runs one iteration of the host. */
-  async turn(overrides: Partial<Ready>): Promise<string[]> {
-    this.wants(overrides);
+  async runReady(overrides: Partial<Ready>): Promise<string[]> {
+    this.queueReady(overrides);
     this.host.schedule();
-    return this.pass();
+    return this.runPass();
   }
 }
 

@@ -1,16 +1,16 @@
 // Helpers for inspecting a member's WAL segments on an in-memory disk.
 import { readRecord } from '../../src/disk/record.js';
-import { segmentHeadBytes } from '../../src/disk/segment.js';
+import { segmentHeaderBytes } from '../../src/disk/segment.js';
 import type { MemoryDisk } from './memory-disk.js';
-import { walFolder } from './members.js';
+import { walDir } from './members.js';
 
 /** Returns the segment names, oldest first. */
-export async function segments(disk: MemoryDisk): Promise<string[]> {
-  return (await disk.list(walFolder)).filter((name) => name.endsWith('.wal')).sort();
+export async function listSegments(disk: MemoryDisk): Promise<string[]> {
+  return (await disk.list(walDir)).filter((name) => name.endsWith('.wal')).sort();
 }
 
-export async function lastIn(disk: MemoryDisk): Promise<string> {
-  return (await segments(disk)).at(-1) ?? '';
+export async function lastSegment(disk: MemoryDisk): Promise<string> {
+  return (await listSegments(disk)).at(-1) ?? '';
 }
 
 export type RecordLocation = {
@@ -20,11 +20,11 @@ export type RecordLocation = {
 };
 
 /** Returns the start and end offsets of each record in a segment. */
-export function recordsIn(disk: MemoryDisk, name: string): RecordLocation[] {
-  const path = `${walFolder}/${name}`;
+export function findRecords(disk: MemoryDisk, name: string): RecordLocation[] {
+  const path = `${walDir}/${name}`;
   const bytes = disk.bytes(path);
   const locations: RecordLocation[] = [];
-  let offset = segmentHeadBytes;
+  let offset = segmentHeaderBytes;
   for (;;) {
     const record = readRecord(bytes, offset);
     if (record === undefined) return locations;
@@ -37,7 +37,7 @@ export function recordsIn(disk: MemoryDisk, name: string): RecordLocation[] {
  * Returns the largest text that one more record can have and still fit in the segment. Assumes that
  * the last record has no text.
  */
-export function roomIn(disk: MemoryDisk, name: string): number {
-  const { path = '', offset = 0, end = 0 } = recordsIn(disk, name).at(-1) ?? {};
+export function maxTextBytes(disk: MemoryDisk, name: string): number {
+  const { path = '', offset = 0, end = 0 } = findRecords(disk, name).at(-1) ?? {};
   return disk.bytes(path).length - end - (end - offset);
 }

@@ -64,7 +64,7 @@ export const idleBackend: Backend = {
 };
 
 /** `afterRequest` runs right after each request is passed to the API. `hasher` hashes passwords. */
-export async function serve(
+export async function serveBackend(
   overrides: Partial<Backend>,
   afterRequest: (app: App) => void = () => undefined,
   hasher?: PasswordHasher,

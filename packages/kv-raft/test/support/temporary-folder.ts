@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 
 /** Creates a directory that is removed when the current test finishes. */
-export function temporaryFolder(parent = tmpdir()): string {
+export function createTestDir(parent = tmpdir()): string {
   const dir = realpathSync(mkdtempSync(join(parent, 'corral-kv-')));
   onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
   return dir;

@@ -18,7 +18,7 @@ export type TestMember = {
   readonly id: NodeId;
   readonly storage: MemoryStorage;
   readonly server: EtcdServer;
-  readonly fatal: unknown[];
+  readonly fatalErrors: unknown[];
   removed: boolean;
 };
 
@@ -29,13 +29,13 @@ type ClusterOptions = Partial<EtcdServerOptions> & {
   readonly makeV3?: (id: NodeId, clock: Clock) => Machine | undefined;
 };
 
-export function set(key: string, value = 'x'): Command {
+export function setCommand(key: string, value = 'x'): Command {
   const path = `/1/${key}`;
   return { kind: 'set', path, value, dir: false, expiration: undefined, refresh: false };
 }
 
 /** Lets the event loop run for a number of iterations. */
-export async function turns(iterations = 40): Promise<void> {
+export async function runEventLoop(iterations = 40): Promise<void> {
   for (let i = 0; i < iterations; i += 1) await new Promise((resolve) => setImmediate(resolve));
 }
 
@@ -87,7 +87,7 @@ export class TestCluster {
       v3: this.#options.makeV3?.(id, this.clock),
       ...this.#options,
     });
-    const member: TestMember = { id, storage, server, fatal: fatalErrors, removed: false };
+    const member: TestMember = { id, storage, server, fatalErrors, removed: false };
     this.members.set(id, member);
     server.start();
     return member;
@@ -118,7 +118,7 @@ export class TestCluster {
       const result = probe();
       if (result !== undefined) return result;
       await this.clock.advance(tickMs / 2);
-      await turns();
+      await runEventLoop();
     }
     const raft = [...this.members].map(([id, { server }]) => [id, server.backend.raft]);
     throw new Error(`${description}: timed out after ten seconds; ${JSON.stringify(raft)}`);
@@ -144,7 +144,7 @@ export class TestCluster {
   }
 
   /** Advances the clock until `promise` resolves. */
-  async outcome<T>(promise: Promise<T>): Promise<T> {
+  async waitFor<T>(promise: Promise<T>): Promise<T> {
     let settled: { readonly value: T } | undefined;
     void promise.then((value) => {
       settled = { value };
@@ -154,11 +154,11 @@ export class TestCluster {
   }
 
   write(member: TestMember, key: string, value = 'x'): Promise<WriteOutcome> {
-    return member.server.backend.write(set(key, value));
+    return member.server.backend.write(setCommand(key, value));
   }
 
   /** Reads a key from the member's local store. */
-  value(member: TestMember, key: string): string | undefined {
+  localValue(member: TestMember, key: string): string | undefined {
     const result = member.server.backend.store.get(`/1/${key}`, {
       recursive: false,
       sorted: false,
@@ -174,14 +174,14 @@ export class TestCluster {
 }
 
 /** Starts a cluster that is closed when the test finishes. */
-export function cluster(ids = ['a1', 'b2', 'c3'], options: ClusterOptions = {}): TestCluster {
+export function startCluster(ids = ['a1', 'b2', 'c3'], options: ClusterOptions = {}): TestCluster {
   const cluster = new TestCluster(ids, options);
   onTestFinished(() => cluster.close());
   return cluster;
 }
 
 /** Waits until `member` sees a published name for every member. */
-export function namesPublished(cluster: TestCluster, member: TestMember): Promise<true> {
+export function waitForPublishedNames(cluster: TestCluster, member: TestMember): Promise<true> {
   return cluster.until('published names', () =>
     member.server.backend.members().every(({ name }) => name !== '') ? true : undefined,
   );
@@ -191,8 +191,8 @@ export function namesPublished(cluster: TestCluster, member: TestMember): Promis
  * Waits until `member` sees all members as started, and then for the five seconds of connection
  * time that etcd requires before a membership change.
  */
-export async function takesChanges(cluster: TestCluster, member: TestMember): Promise<void> {
-  await namesPublished(cluster, member);
+export async function waitUntilHealthy(cluster: TestCluster, member: TestMember): Promise<void> {
+  await waitForPublishedNames(cluster, member);
   const { clock } = cluster;
   const startTime = clock.now();
   await cluster.until('five seconds of connection time', () =>

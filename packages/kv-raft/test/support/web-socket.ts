@@ -5,7 +5,7 @@ import { request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import type { Socket } from 'node:net';
 
-export type Said = {
+export type OutgoingFrame = {
   /** Defaults to 1 (text). */
   readonly opcode?: number;
   readonly payload: string | Buffer;
@@ -19,7 +19,7 @@ export type Said = {
 const mask = Buffer.from([0x12, 0x34, 0x56, 0x78]);
 const frameNames: Readonly<Record<number, string>> = { 0x81: 'text', 0x88: 'close', 0x8a: 'pong' };
 
-export function encodeFrame({ opcode = 1, payload, ...options }: Said): Buffer {
+export function encodeFrame({ opcode = 1, payload, ...options }: OutgoingFrame): Buffer {
   const { isLast = true, isMasked = true, reserved = 0 } = options;
   const body = Buffer.from(payload);
   const maskBit = isMasked ? 0x80 : 0;
@@ -83,7 +83,7 @@ export class WebSocketClient implements Disposable {
     });
   }
 
-  say(...messages: readonly (string | Said)[]): void {
+  send(...messages: readonly (string | OutgoingFrame)[]): void {
     const frames = messages.map((message) =>
       encodeFrame(typeof message === 'string' ? { payload: message } : message),
     );
@@ -91,7 +91,7 @@ export class WebSocketClient implements Disposable {
   }
 
   /** Returns the next frame, such as `text {}` or `close 1000 reason`, or 'end' if the connection has closed. */
-  async hear(): Promise<string> {
+  async receive(): Promise<string> {
     for (;;) {
       const [firstByte = 0, shortLength = 0] = this.#bytes;
       const extendedLengthBytes = shortLength === 127 ? 8 : shortLength === 126 ? 2 : 0;

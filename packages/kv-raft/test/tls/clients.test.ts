@@ -8,9 +8,9 @@ import { connect } from 'node:tls';
 import type { ConnectionOptions, PeerCertificate } from 'node:tls';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { poll, systemClock } from '@corral/kit';
-import { RecordingLog, makeAuthority, opensslFound } from '@corral/kit/testing';
-import type { Authority, Pair } from '@corral/kit/testing';
-import { singleMemberWords, start, temporaryDirectory } from '../support/member.js';
+import { RecordingLog, createTestAuthority, hasOpenssl } from '@corral/kit/testing';
+import type { TestAuthority, CertFiles } from '@corral/kit/testing';
+import { singleMemberArgs, startFromArgs, temporaryDirectory } from '../support/member.js';
 
 // Each CA gets its own directory, because their certificates have the same file names.
 const [caDir, otherCaDir] = [await temporaryDirectory(), await temporaryDirectory()];
@@ -18,15 +18,15 @@ afterAll(async () => {
   await caDir[Symbol.asyncDispose]();
   await otherCaDir[Symbol.asyncDispose]();
 });
-const ca = opensslFound ? makeAuthority(caDir.path) : undefined;
-const otherCa = opensslFound ? makeAuthority(otherCaDir.path) : undefined;
+const ca = hasOpenssl ? createTestAuthority(caDir.path) : undefined;
+const otherCa = hasOpenssl ? createTestAuthority(otherCaDir.path) : undefined;
 
 type TlsMember = AsyncDisposable & {
   readonly url: string;
-  readonly ca: Authority;
+  readonly ca: TestAuthority;
   /** The files that the member reads. */
-  readonly files: Pair & { readonly ca: string };
-  readonly folder: string;
+  readonly files: CertFiles & { readonly ca: string };
+  readonly dir: string;
   readonly log: RecordingLog;
 };
 
@@ -47,13 +47,13 @@ async function startTlsMember(args: readonly string[] = []): Promise<TlsMember> 
   const log = new RecordingLog();
   const listenArgs = ['-listen-client-urls', 'https://127.0.0.1:0'];
   const tlsArgs = ['-cert-file', files.cert, '-key-file', files.key, '-trusted-ca-file', files.ca];
-  const allArgs = [...singleMemberWords(join(dir, 'data')), ...listenArgs, ...tlsArgs, ...args];
-  const started = await start(allArgs, log);
+  const allArgs = [...singleMemberArgs(join(dir, 'data')), ...listenArgs, ...tlsArgs, ...args];
+  const started = await startFromArgs(allArgs, log);
   return {
     url: started.clientUrls[0]!,
     ca: ca!,
     files,
-    folder: dir,
+    dir,
     log,
     async [Symbol.asyncDispose]() {
       await started.stop({ graceMs: 0 });
@@ -94,11 +94,11 @@ function requestVersion(
   });
 }
 
-function clientCertOptions(pair: Pair): ConnectionOptions {
+function clientCertOptions(pair: CertFiles): ConnectionOptions {
   return { cert: readFileSync(pair.cert), key: readFileSync(pair.key) };
 }
 
-function trustOptions(ca: Authority): ConnectionOptions {
+function trustOptions(ca: TestAuthority): ConnectionOptions {
   return { ca: readFileSync(ca.cert) };
 }
 
@@ -116,7 +116,7 @@ function fetchCertificate(url: string): Promise<PeerCertificate> {
 
 const rejectionPattern = /^(closed|ECONNRESET|ERR_SSL_.*)$/;
 
-describe.runIf(opensslFound)('https on the client port', () => {
+describe.runIf(hasOpenssl)('https on the client port', () => {
   const getMember = sharedTlsMember();
 
   it('serves a client that trusts the CA, without a client certificate', async () => {
@@ -194,12 +194,12 @@ describe.runIf(opensslFound)('https on the client port', () => {
   });
 });
 
-describe.runIf(opensslFound)('-client-cert-auth', () => {
+describe.runIf(hasOpenssl)('-client-cert-auth', () => {
   const getMember = sharedTlsMember(['-client-cert-auth']);
   const cases: readonly (readonly [
     string,
     string | RegExp,
-    (ca: Authority, other: Authority) => Pair | undefined,
+    (ca: TestAuthority, other: TestAuthority) => CertFiles | undefined,
   ])[] = [
     ['from the CA', 'HTTP/1.1 200 OK', (ca) => ca.issue('good')],
     [
@@ -314,7 +314,7 @@ describe.runIf(opensslFound)('-client-cert-auth', () => {
   });
 });
 
-describe.runIf(opensslFound)('changed certificate files', () => {
+describe.runIf(hasOpenssl)('changed certificate files', () => {
   it('are reloaded, and an invalid change is logged while the old certificate stays in use', async () => {
     await using member = await startTlsMember();
     const renewed = member.ca.issue('renewed');

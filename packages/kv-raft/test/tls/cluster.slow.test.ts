@@ -7,26 +7,26 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { poll, systemClock } from '@corral/kit';
 import { Connections, EtcdClient, fetchCluster } from '@corral/etcd-client';
-import { RecordingLog, freePorts, makeAuthority, opensslFound } from '@corral/kit/testing';
-import type { Authority, Pair } from '@corral/kit/testing';
+import { RecordingLog, freePorts, createTestAuthority, hasOpenssl } from '@corral/kit/testing';
+import type { TestAuthority, CertFiles } from '@corral/kit/testing';
 import { runProxy } from '@corral/proxy';
 import type { RunningMember } from '../../src/server.js';
-import { start, startOptions, temporaryDirectory } from '../support/member.js';
-import { cleanEnvironment, etcdctlFound } from '../support/programs.js';
+import { startFromArgs, startOptions, temporaryDirectory } from '../support/member.js';
+import { cleanEnvironment, hasEtcdctl } from '../support/programs.js';
 
 type Fixture = AsyncDisposable & {
-  readonly folder: string;
-  readonly ca: Authority;
-  readonly pair: Pair;
+  readonly dir: string;
+  readonly ca: TestAuthority;
+  readonly pair: CertFiles;
   /** The TLS flags that all processes share. */
   readonly tls: readonly string[];
   /** Run in reverse order on disposal. */
-  readonly undo: (() => Promise<void>)[];
+  readonly cleanups: (() => Promise<void>)[];
 };
 
 async function createFixture(): Promise<Fixture> {
   const directory = await temporaryDirectory();
-  const ca = makeAuthority(directory.path);
+  const ca = createTestAuthority(directory.path);
   const pair = ca.issue('node');
   const cleanups: (() => Promise<void>)[] = [];
   const tlsFlags = (prefix: string): string[] => [
@@ -39,11 +39,11 @@ async function createFixture(): Promise<Fixture> {
     `-${prefix}client-cert-auth`,
   ];
   return {
-    folder: directory.path,
+    dir: directory.path,
     ca,
     pair,
     tls: [...tlsFlags(''), ...tlsFlags('peer-')],
-    undo: cleanups,
+    cleanups,
     async [Symbol.asyncDispose]() {
       for (const cleanup of cleanups.reverse()) await cleanup();
       await directory[Symbol.asyncDispose]();
@@ -63,7 +63,7 @@ async function planMembers(names: readonly string[]): Promise<MemberPlan[]> {
 }
 
 async function startMember(
-  { folder: dir, tls, undo: cleanups }: Fixture,
+  { dir, tls, cleanups }: Fixture,
   { name, peerUrl, clientUrl }: MemberPlan,
   members: readonly MemberPlan[],
   extraArgs: readonly string[] = [],
@@ -88,7 +88,7 @@ async function startMember(
     '20',
     ...extraArgs,
   ];
-  const started = await start(args);
+  const started = await startFromArgs(args);
   cleanups.push(() => started.stop({ graceMs: 0 }));
   return started;
 }
@@ -100,7 +100,7 @@ function readPems({ ca, pair }: Fixture): { ca: string[]; cert: string; key: str
 
 function createClient(fixture: Fixture, endpoints: readonly string[]): EtcdClient {
   const etcdClient = new EtcdClient({ endpoints, ...readPems(fixture), timeoutMs: 20_000 });
-  fixture.undo.push(() => etcdClient[Symbol.asyncDispose]());
+  fixture.cleanups.push(() => etcdClient[Symbol.asyncDispose]());
   return etcdClient;
 }
 
@@ -127,7 +127,7 @@ async function run(file: string, args: readonly string[]): Promise<[number, stri
   return [code, text];
 }
 
-describe.runIf(opensslFound)('an https-only cluster', () => {
+describe.runIf(hasOpenssl)('an https-only cluster', () => {
   it('elects a leader, accepts writes, and adds a member through a snapshot', async () => {
     await using fixture = await createFixture();
     const [a, b, c] = (await planMembers(['a', 'b', 'c'])) as [MemberPlan, MemberPlan, MemberPlan];
@@ -179,7 +179,7 @@ describe.runIf(opensslFound)('an https-only cluster', () => {
       '-proxy',
       'on',
       '-data-dir',
-      join(fixture.folder, 'proxy'),
+      join(fixture.dir, 'proxy'),
       ...fixture.tls,
       '-listen-client-urls',
       'https://127.0.0.1:0',
@@ -187,10 +187,10 @@ describe.runIf(opensslFound)('an https-only cluster', () => {
       `a=${a.peerUrl}`,
     ];
     const proxy = await runProxy(startOptions(args, new RecordingLog()), [a.peerUrl]);
-    fixture.undo.push(() => proxy.close());
+    fixture.cleanups.push(() => proxy.close());
     const proxyClient = createClient(fixture, proxy.urls);
     const anonymousClient = new Connections({ ca: readPems(fixture).ca });
-    fixture.undo.push(() => {
+    fixture.cleanups.push(() => {
       anonymousClient.close();
       return Promise.resolve();
     });
@@ -232,7 +232,7 @@ describe.runIf(opensslFound)('an https-only cluster', () => {
     expect(withoutCert).toEqual([56, '']);
   });
 
-  it.runIf(etcdctlFound)('works with the real etcdctl', async () => {
+  it.runIf(hasEtcdctl)('works with the real etcdctl', async () => {
     await using fixture = await createFixture();
     const [a] = (await planMembers(['a'])) as [MemberPlan];
     await startMember(fixture, a, [a]);

@@ -4,17 +4,17 @@ import { readFileSync } from 'node:fs';
 import { connect } from 'node:http2';
 import type { ClientHttp2Session } from 'node:http2';
 import { buffer } from 'node:stream/consumers';
-import { makeAuthority, opensslFound } from '@corral/kit/testing';
+import { createTestAuthority, hasOpenssl } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { get } from '../support/exchange.js';
 import { startSingleMember, temporaryDirectory } from '../support/member.js';
 import { CallFailure, V3Client } from '../support/v3-client.js';
 
-it.runIf(opensslFound)(
+it.runIf(hasOpenssl)(
   'authenticates gRPC calls by client certificate, but not JSON calls',
   async () => {
     await using directory = await temporaryDirectory();
-    const ca = makeAuthority(directory.path);
+    const ca = createTestAuthority(directory.path);
     const { cert, key } = ca.issue('node');
     const tlsArgs = ['--cert-file', cert, '--key-file', key, '--trusted-ca-file', ca.cert];
     const listenArgs = ['--listen-client-urls', 'https://127.0.0.1:0,http://127.0.0.1:0'];
@@ -47,9 +47,9 @@ it.runIf(opensslFound)(
   },
 );
 
-it.runIf(opensslFound)('ends a JSON watch when the client closes its stream', async () => {
+it.runIf(hasOpenssl)('ends a JSON watch when the client closes its stream', async () => {
   await using directory = await temporaryDirectory();
-  const ca = makeAuthority(directory.path);
+  const ca = createTestAuthority(directory.path);
   const { cert, key } = ca.issue('node');
   const tlsArgs = ['--cert-file', cert, '--key-file', key];
   const listenArgs = ['--listen-client-urls', 'https://127.0.0.1:0,http://127.0.0.1:0'];
@@ -76,9 +76,9 @@ it.runIf(opensslFound)('ends a JSON watch when the client closes its stream', as
   session.destroy();
 });
 
-it.runIf(opensslFound)('serves gRPC, JSON and the v2 API on one connection', async () => {
+it.runIf(hasOpenssl)('serves gRPC, JSON and the v2 API on one connection', async () => {
   await using directory = await temporaryDirectory();
-  const ca = makeAuthority(directory.path);
+  const ca = createTestAuthority(directory.path);
   const { cert, key } = ca.issue('node');
   const tlsArgs = ['--cert-file', cert, '--key-file', key];
   const listenArgs = ['--listen-client-urls', 'https://127.0.0.1:0,http://127.0.0.1:0'];

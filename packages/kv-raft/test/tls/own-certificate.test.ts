@@ -8,15 +8,20 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { RecordingLog, freePorts } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
-import { ownCertificate } from '@corral/server-kit';
+import { ensureAutoTlsCertificate } from '@corral/server-kit';
 import { etcd } from '../../src/config/flags.js';
-import { start, temporaryDirectory } from '../support/member.js';
+import { startFromArgs, temporaryDirectory } from '../support/member.js';
 
 it('generates a certificate for its hosts, reuses it, and renews it after it expires', async () => {
   await using directory = await temporaryDirectory();
   const urls = ['https://127.0.0.1:1', 'https://a.example:2', 'https://[fd00::1:2]:3'];
   const getCertificate = (now: number): X509Certificate => {
-    const { certFile = '' } = ownCertificate({ folder: directory.path, urls, days: 1, now });
+    const { certFile = '' } = ensureAutoTlsCertificate({
+      folder: directory.path,
+      urls,
+      days: 1,
+      now,
+    });
     return new X509Certificate(readFileSync(certFile));
   };
   const now = Date.parse('2030-01-01');
@@ -59,7 +64,7 @@ it('forms a cluster and serves clients that do not verify the certificate', asyn
         '--initial-advertise-peer-urls',
         peer,
       ];
-      return start(args, new RecordingLog(), {}, etcd);
+      return startFromArgs(args, new RecordingLog(), {}, etcd);
     }),
   );
 

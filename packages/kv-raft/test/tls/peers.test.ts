@@ -2,21 +2,21 @@
 // certificate is rejected whichever side presents it.
 import { afterAll, describe, expect, it } from 'vitest';
 import { TlsFiles, poll, systemClock } from '@corral/kit';
-import { RecordingLog, makeAuthority, opensslFound } from '@corral/kit/testing';
-import type { Authority, Pair } from '@corral/kit/testing';
+import { RecordingLog, createTestAuthority, hasOpenssl } from '@corral/kit/testing';
+import type { TestAuthority, CertFiles } from '@corral/kit/testing';
 import { temporaryDirectory } from '../support/member.js';
-import { introduce, startPeer } from '../support/real-peers.js';
+import { connectPeers, startPeer } from '../support/real-peers.js';
 import { describeTransport } from '../peer/transport.contract.js';
 
 const directory = await temporaryDirectory();
 afterAll(() => directory[Symbol.asyncDispose]());
 const dir = directory.path;
-const ca = opensslFound ? makeAuthority(dir) : undefined;
-const otherCa = opensslFound ? makeAuthority(dir, 'other') : undefined;
+const ca = hasOpenssl ? createTestAuthority(dir) : undefined;
+const otherCa = hasOpenssl ? createTestAuthority(dir, 'other') : undefined;
 
 type Options = {
   readonly clientCertAuth?: boolean;
-  readonly trust?: Authority;
+  readonly trust?: TestAuthority;
   readonly log?: RecordingLog;
 };
 
@@ -26,7 +26,7 @@ afterAll(() => {
   openFiles = [];
 });
 
-function createTlsFiles(pair: Pair | undefined, options: Options = {}): TlsFiles {
+function createTlsFiles(pair: CertFiles | undefined, options: Options = {}): TlsFiles {
   const { clientCertAuth = true, trust = ca!, log = new RecordingLog() } = options;
   const tlsFiles = new TlsFiles({
     names: { certFile: pair?.cert, keyFile: pair?.key, caFiles: [trust.cert], clientCertAuth },
@@ -54,69 +54,74 @@ if (ca !== undefined) {
     const peers = await Promise.all(
       ids.map((id) => startPeer(id, { tls: createTlsFiles(ca.issue(id)) })),
     );
-    introduce(peers);
+    connectPeers(peers);
     return peers;
   });
 }
 
 /** Invalid certificates, with the error that is expected when a listener or a dialer presents one. */
 const invalidCertificates: readonly {
-  readonly what: string;
-  readonly make: () => Pair | undefined;
+  readonly label: string;
+  readonly issue: () => CertFiles | undefined;
   /** Undefined if the certificate is not tested in this role. */
   readonly asListener: RegExp | undefined;
-  readonly asDialler: RegExp | undefined;
+  readonly asDialer: RegExp | undefined;
 }[] = [
   {
-    what: 'has expired',
-    make: () => ca!.issue('expired', { days: -1 }),
+    label: 'has expired',
+    issue: () => ca!.issue('expired', { days: -1 }),
     asListener: /certificate has expired/,
-    asDialler: /CERT_HAS_EXPIRED/,
+    asDialer: /CERT_HAS_EXPIRED/,
   },
   {
-    what: 'is from another CA',
-    make: () => otherCa!.issue('foreign'),
+    label: 'is from another CA',
+    issue: () => otherCa!.issue('foreign'),
     asListener: /unable to verify the first certificate/,
-    asDialler: /UNABLE_TO_VERIFY_LEAF_SIGNATURE/,
+    asDialer: /UNABLE_TO_VERIFY_LEAF_SIGNATURE/,
   },
   {
-    what: 'is self-signed',
-    make: () => otherCa,
+    label: 'is self-signed',
+    issue: () => otherCa,
     asListener: /self-signed certificate/,
-    asDialler: /DEPTH_ZERO_SELF_SIGNED_CERT/,
+    asDialer: /DEPTH_ZERO_SELF_SIGNED_CERT/,
   },
   {
-    what: 'lists no names',
-    make: () => ca!.issue('nobody', { san: '' }),
+    label: 'lists no names',
+    issue: () => ca!.issue('nobody', { san: '' }),
     asListener: /IP: 127\.0\.0\.1 is not in the cert's list/,
-    asDialler: /is not valid for any of 127\.0\.0\.1; it lists no names/,
+    asDialer: /is not valid for any of 127\.0\.0\.1; it lists no names/,
   },
   {
-    what: 'names another machine',
-    make: () => ca!.issue('elsewhere', { san: 'IP:127.0.0.2,DNS:elsewhere' }),
+    label: 'names another machine',
+    issue: () => ca!.issue('elsewhere', { san: 'IP:127.0.0.2,DNS:elsewhere' }),
     asListener: /IP: 127\.0\.0\.1 is not in the cert's list: 127\.0\.0\.2/,
-    asDialler:
+    asDialer:
       /is not valid for any of 127\.0\.0\.1; it lists IP Address:127\.0\.0\.2, DNS:elsewhere/,
   },
   {
-    what: 'is for clients only',
-    make: () => ca!.issue('client', { usage: 'clientAuth' }),
+    label: 'is for clients only',
+    issue: () => ca!.issue('client', { usage: 'clientAuth' }),
     asListener: /unsuitable certificate purpose/,
-    asDialler: /is for clients only/,
+    asDialer: /is for clients only/,
   },
   {
-    what: 'is for servers only',
-    make: () => ca!.issue('server', { usage: 'serverAuth' }),
+    label: 'is for servers only',
+    issue: () => ca!.issue('server', { usage: 'serverAuth' }),
     asListener: undefined,
-    asDialler: /its certificate is for servers only: .* must also include clientAuth/,
+    asDialer: /its certificate is for servers only: .* must also include clientAuth/,
   },
-  { what: 'is missing', make: () => undefined, asListener: undefined, asDialler: /did not return/ },
+  {
+    label: 'is missing',
+    issue: () => undefined,
+    asListener: undefined,
+    asDialer: /did not return/,
+  },
 ];
 
-describe.runIf(opensslFound)('peer certificate checks', () => {
+describe.runIf(hasOpenssl)('peer certificate checks', () => {
   it.each(invalidCertificates.filter(({ asListener }) => asListener !== undefined))(
     'fail to dial a peer whose certificate $label, and log why',
-    async ({ make: issue, asListener }) => {
+    async ({ issue, asListener }) => {
       const a = await startPeer('a', { tls: createTlsFiles(ca!.issue('a')) });
       const b = await startPeer('b', { tls: createTlsFiles(issue(), { clientCertAuth: false }) });
 
@@ -131,7 +136,7 @@ describe.runIf(opensslFound)('peer certificate checks', () => {
 
   it.each(invalidCertificates)(
     'reject a dialing peer whose certificate $label',
-    async ({ make: issue, asDialler: asDialer }) => {
+    async ({ issue, asDialer }) => {
       const tlsLog = new RecordingLog();
       const a = await startPeer('a', { tls: createTlsFiles(ca!.issue('a'), { log: tlsLog }) });
       const dialerTls = createTlsFiles(issue());

@@ -1,17 +1,17 @@
 // Parses the command line of locksmithctl. As with Go's flag package, options come before the
 // command. They override their environment variables.
-import { goFlagsMessage, parseGoFlags, helpColumns } from '@corral/kit';
-import { readOptions, optionRows } from '../options.js';
+import { goFlagsMessage, parseGoFlags, formatHelpColumns } from '@corral/kit';
+import { readOptions, optionHelpRows } from '../options.js';
 import type { Options } from '../options.js';
 import { version } from '../version.js';
 import { commands } from './command-table.js';
 import type { Command } from './command-table.js';
 
-export type Reading =
+export type ParsedCommandLine =
   | {
       readonly kind: 'run';
       readonly command: string;
-      readonly words: readonly string[];
+      readonly args: readonly string[];
       readonly options: Options;
     }
   | {
@@ -24,7 +24,7 @@ export type Reading =
 export function readCommandLine(
   args: readonly string[],
   environment: Readonly<Record<string, string | undefined>>,
-): Reading {
+): ParsedCommandLine {
   const result = readOptions(args, environment, 'LOCKSMITHCTL');
   if (result.kind === 'help') return exitWithOutput(formatGlobalHelp());
   if (result.kind === 'refused') return usageError(result.problem, formatGlobalHelp());
@@ -33,7 +33,7 @@ export function readCommandLine(
   return readCommand(command, rest, result.options);
 }
 
-function readCommand(name: string, rest: readonly string[], values: Options): Reading {
+function readCommand(name: string, rest: readonly string[], values: Options): ParsedCommandLine {
   const command = commands.get(name);
   if (command === undefined) {
     const message = `locksmithctl: unknown subcommand: ${JSON.stringify(name)}`;
@@ -49,14 +49,14 @@ function readCommand(name: string, rest: readonly string[], values: Options): Re
       : usageError(goFlagsMessage(problem), help);
   }
   const args = parsed.flags.rest;
-  if (args.length > command.wordsMax) {
-    const extraArgs = args.slice(command.wordsMax).join(' ');
+  if (args.length > command.argsMax) {
+    const extraArgs = args.slice(command.argsMax).join(' ');
     return usageError(
       `${name} got unexpected arguments: ${extraArgs}`,
       formatCommandHelp(name, command),
     );
   }
-  if (name !== 'help') return { kind: 'run', command: name, words: args, options: values };
+  if (name !== 'help') return { kind: 'run', command: name, args, options: values };
   const [topic] = args;
   if (topic === undefined) return exitWithOutput(formatGlobalHelp());
   const topicCommand = commands.get(topic);
@@ -64,11 +64,11 @@ function readCommand(name: string, rest: readonly string[], values: Options): Re
   return { ...exitWithOutput(`Unrecognized command: ${topic}\n`), code: 1 };
 }
 
-function exitWithOutput(stdout: string): Reading & { readonly kind: 'exit' } {
+function exitWithOutput(stdout: string): ParsedCommandLine & { readonly kind: 'exit' } {
   return { kind: 'exit', code: 0, stdout, stderr: '' };
 }
 
-function usageError(problem: string, help: string): Reading {
+function usageError(problem: string, help: string): ParsedCommandLine {
   return { kind: 'exit', code: 2, stdout: '', stderr: `${problem}\n${help}` };
 }
 
@@ -78,15 +78,12 @@ function formatGlobalHelp(): string {
     'NAME:\n\tlocksmithctl - manage the reboot lock of a cluster\n\n' +
     'USAGE:\n\tlocksmithctl [global options] COMMAND [arguments]\n\n' +
     `VERSION:\n\t${version}\n\n` +
-    `COMMANDS:\n${helpColumns('\t', rows)}\n` +
-    `GLOBAL OPTIONS:\n${helpColumns('\t', optionRows('LOCKSMITHCTL'))}`
+    `COMMANDS:\n${formatHelpColumns('\t', rows)}\n` +
+    `GLOBAL OPTIONS:\n${formatHelpColumns('\t', optionHelpRows('LOCKSMITHCTL'))}`
   );
 }
 
-function formatCommandHelp(
-  name: string,
-  { summary, description, words: argsUsage }: Command,
-): string {
+function formatCommandHelp(name: string, { summary, description, argsUsage }: Command): string {
   return (
     `NAME:\n\t${name} - ${summary}\n\n` +
     `USAGE:\n\t${['locksmithctl [global options]', name, argsUsage].join(' ').trimEnd()}\n\n` +

@@ -5,9 +5,9 @@ export type Command = {
   readonly summary: string;
   readonly description: string;
   /** The argument synopsis shown in the help text. */
-  readonly words: string;
+  readonly argsUsage: string;
   /** The command is rejected if it gets more arguments than this. */
-  readonly wordsMax: number;
+  readonly argsMax: number;
 };
 
 /** In the order in which the help text lists them. */
@@ -17,8 +17,8 @@ export const commands: ReadonlyMap<string, Command> = new Map([
     {
       summary: 'Print help for locksmithctl or for a command',
       description: 'Prints all commands and options, or details of one command.',
-      words: '[COMMAND]',
-      wordsMax: 1,
+      argsUsage: '[COMMAND]',
+      argsMax: 1,
     },
   ],
   [
@@ -26,8 +26,8 @@ export const commands: ReadonlyMap<string, Command> = new Map([
     {
       summary: 'Acquire the reboot lock for this machine, or for another one',
       description: 'Also succeeds if the machine already holds the lock.',
-      words: '[MACHINE-ID]',
-      wordsMax: 1,
+      argsUsage: '[MACHINE-ID]',
+      argsMax: 1,
     },
   ],
   [
@@ -37,8 +37,8 @@ export const commands: ReadonlyMap<string, Command> = new Map([
       description:
         'The lock stays held: release it with "locksmithctl unlock" when the machine is back. If the reboot\n' +
         'cannot be started, the lock is released immediately.',
-      words: '',
-      wordsMax: 0,
+      argsUsage: '',
+      argsMax: 0,
     },
   ],
   [
@@ -48,8 +48,8 @@ export const commands: ReadonlyMap<string, Command> = new Map([
       description:
         'locksmithd then reboots the machine according to its strategy. To cancel the reboot:\n' +
         'update_engine_client -reset_status',
-      words: '',
-      wordsMax: 0,
+      argsUsage: '',
+      argsMax: 0,
     },
   ],
   [
@@ -57,9 +57,9 @@ export const commands: ReadonlyMap<string, Command> = new Map([
     {
       summary: 'Set how many machines may hold the reboot lock at a time',
       description: 'Machines that hold the lock keep it. With 0, no other machine can acquire it.',
-      words: 'NUMBER',
+      argsUsage: 'NUMBER',
       // set-max prints its own error for extra arguments.
-      wordsMax: Infinity,
+      argsMax: Infinity,
     },
   ],
   [
@@ -67,8 +67,8 @@ export const commands: ReadonlyMap<string, Command> = new Map([
     {
       summary: 'Print the number of free reboot slots, and the machines that hold the lock',
       description: 'How long and why each machine has held the lock is printed to stderr.',
-      words: '',
-      wordsMax: 0,
+      argsUsage: '',
+      argsMax: 0,
     },
   ],
   [
@@ -76,8 +76,8 @@ export const commands: ReadonlyMap<string, Command> = new Map([
     {
       summary: 'Release the reboot lock of this machine, or of another one',
       description: 'Needed after "locksmithctl reboot", and for a machine that never came back.',
-      words: '[MACHINE-ID]',
-      wordsMax: 1,
+      argsUsage: '[MACHINE-ID]',
+      argsMax: 1,
     },
   ],
 ]);

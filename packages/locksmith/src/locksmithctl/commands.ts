@@ -1,12 +1,12 @@
 // The commands that use the reboot lock. Each returns its exit code.
-import { errorMessage, escapeControls, shellWord } from '@corral/kit';
+import { errorMessage, escapeControls, shellQuote } from '@corral/kit';
 import type { LockStatus } from '../reboot-lock.js';
 import type { Context } from './context.js';
 
 const longHeldMs = 30 * 60_000;
 
 /** Each command's error message prefix, used when it fails to read or change the lock. */
-export const failures: Readonly<Record<string, string>> = {
+export const errorPrefixes: Readonly<Record<string, string>> = {
   lock: 'Error locking',
   reboot: 'Error locking',
   unlock: 'Error unlocking',
@@ -36,8 +36,8 @@ function formatHolderNote(
   const ageMs = Math.max(0, clock.wallTime() - note.since);
   const minutes = Math.floor(ageMs / 60_000);
   const age = minutes < 120 ? `${minutes} min` : `${Math.floor(minutes / 60)} h`;
-  const groupFlag = group === '' ? '' : ` -group ${shellWord(group)}`;
-  const unlockHint = `. If it does not come back: locksmithctl${groupFlag} unlock ${shellWord(id)}`;
+  const groupFlag = group === '' ? '' : ` -group ${shellQuote(group)}`;
+  const unlockHint = `. If it does not come back: locksmithctl${groupFlag} unlock ${shellQuote(id)}`;
   const line = `${id} has held the lock for ${age}: ${note.reason}${ageMs < longHeldMs ? '' : unlockHint}`;
   return `${escapeControls(line)}\n`;
 }
@@ -56,13 +56,7 @@ export async function unlock(context: Context): Promise<number> {
   return 1;
 }
 
-export async function setMax({
-  lock,
-  signal,
-  words: args,
-  stdout,
-  stderr,
-}: Context): Promise<number> {
+export async function setMax({ lock, signal, args, stdout, stderr }: Context): Promise<number> {
   const [text = ''] = args;
   if (args.length !== 1) {
     stderr('New maximum value must be set.\n');
@@ -126,7 +120,7 @@ async function acquire(
  * Returns the machine ID from the arguments, or else this machine's. Prints an error and returns
  * undefined if there is none.
  */
-function resolveMachineId({ words: args, machineId, stderr }: Context): string | undefined {
+function resolveMachineId({ args, machineId, stderr }: Context): string | undefined {
   const id = args[0] ?? machineId() ?? '';
   if (id !== '') return id;
   stderr(args.length > 0 ? 'The machine-id is empty\n' : 'Cannot read machine-id\n');

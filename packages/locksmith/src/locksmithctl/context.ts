@@ -21,5 +21,5 @@ export type Io = {
 export type Context = Io & {
   readonly lock: RebootLock;
   readonly group: string;
-  readonly words: readonly string[];
+  readonly args: readonly string[];
 };

@@ -1,6 +1,6 @@
 // Entry point of locksmithctl.
 import { spawn } from 'node:child_process';
-import { exitCodeOf, ownMachineId, randomPrng, systemClock } from '@corral/kit';
+import { waitForExitCode, localMachineId, randomPrng, systemClock } from '@corral/kit';
 import { updateStatusFile } from '../update-status.js';
 import { runLocksmithctl } from './run.js';
 
@@ -16,6 +16,7 @@ process.exitCode = await runLocksmithctl(process.argv.slice(2), {
   signal: interruptController.signal,
   isRoot: process.geteuid?.() === 0,
   statusFile: updateStatusFile,
-  machineId: ownMachineId,
-  runProgram: ([name = '', ...args]) => exitCodeOf(spawn(name, args, { stdio: 'inherit' }), name),
+  machineId: localMachineId,
+  runProgram: ([name = '', ...args]) =>
+    waitForExitCode(spawn(name, args, { stdio: 'inherit' }), name),
 });

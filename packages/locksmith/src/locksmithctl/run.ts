@@ -1,13 +1,13 @@
 // Runs one locksmithctl command. Messages and exit codes match locksmith 0.6.
 import { errorMessage } from '@corral/kit';
-import { connect, connectionProblem } from '../connect.js';
+import { connect, describeConnectionError } from '../connect.js';
 import { LocksmithError } from '../errors.js';
 import { RebootLock } from '../reboot-lock.js';
 import { saveStatus } from '../status-file.js';
 import { idleUpdate } from '../update-status.js';
 import { readCommandLine } from './command-line.js';
-import type { Reading } from './command-line.js';
-import { failures, lock, reboot, setMax, status, unlock } from './commands.js';
+import type { ParsedCommandLine } from './command-line.js';
+import { errorPrefixes, lock, reboot, setMax, status, unlock } from './commands.js';
 import type { Context, Io } from './context.js';
 
 const handlers: Readonly<Record<string, (context: Context) => Promise<number>>> = {
@@ -36,7 +36,7 @@ export async function runLocksmithctl(args: readonly string[], io: Io): Promise<
 }
 
 async function runCommand(
-  { command, words: args, options }: Extract<Reading, { readonly kind: 'run' }>,
+  { command, args, options }: Extract<ParsedCommandLine, { readonly kind: 'run' }>,
   io: Io,
 ): Promise<number> {
   const handler = handlers[command];
@@ -47,21 +47,16 @@ async function runCommand(
   const group = options.get('group') ?? '';
   const etcd = connect(options, io);
   try {
-    return await handler({
-      ...io,
-      words: args,
-      group,
-      lock: new RebootLock({ ...io, etcd, group }),
-    });
+    return await handler({ ...io, args, group, lock: new RebootLock({ ...io, etcd, group }) });
   } finally {
     etcd.close();
   }
 }
 
 function formatError(error: unknown, command: string): string {
-  const connectionError = connectionProblem(error);
+  const connectionError = describeConnectionError(error);
   if (connectionError !== undefined) return `Error initializing etcd client: ${connectionError}`;
   // This message is already a complete sentence, so it needs no prefix.
   if (error instanceof LocksmithError && error.code === 'E_LOCK_VALUE') return error.message;
-  return `${failures[command] ?? 'Error'}: ${errorMessage(error)}`;
+  return `${errorPrefixes[command] ?? 'Error'}: ${errorMessage(error)}`;
 }

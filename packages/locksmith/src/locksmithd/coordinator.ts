@@ -40,10 +40,10 @@ export class Coordinator {
     this.#file = join(dir, 'coordinator.conf');
     this.#strategy = strategy;
     this.#server = server;
-    this.tell('starting');
+    this.setState('starting');
   }
 
-  tell(state: CoordinatorState): void {
+  setState(state: CoordinatorState): void {
     replaceFile(this.#file, `NAME=locksmithd\nSTRATEGY=${this.#strategy}\nSTATE=${state}\n`);
   }
 

@@ -1,11 +1,11 @@
 // The main loop of locksmithd. It waits until an update needs a reboot, acquires a reboot slot, and
 // reboots the machine.
-import { errorMessage, goDuration } from '@corral/kit';
+import { errorMessage, formatGoDuration } from '@corral/kit';
 import type { CoordinatorState } from './coordinator.js';
-import { Turn } from './turn.js';
-import type { TurnOptions } from './turn.js';
+import { RebootSlot } from './turn.js';
+import type { RebootSlotOptions } from './turn.js';
 import { needsReboot } from './updates.js';
-import type { Updates } from './updates.js';
+import type { UpdateSource } from './updates.js';
 
 /** The machine that locksmithd reboots. */
 export interface Machine {
@@ -15,8 +15,8 @@ export interface Machine {
   reboot(): Promise<void>;
 }
 
-export type DaemonOptions = TurnOptions & {
-  readonly updates: Updates;
+export type DaemonOptions = RebootSlotOptions & {
+  readonly updates: UpdateSource;
   readonly machine: Machine;
   readonly onState: (state: CoordinatorState) => void;
 };
@@ -32,14 +32,14 @@ const rebootTimeoutMs = 7 * 24 * 3_600_000;
  */
 export async function runDaemon(options: DaemonOptions, signal: AbortSignal): Promise<void> {
   const { updates, machine, clock, logger, onState } = options;
-  const slot = new Turn(options);
+  const slot = new RebootSlot(options);
   let isRebooting = false;
   try {
     for (;;) {
       onState('running');
       // First release the lock from before the last reboot, because other machines are waiting for it.
       await slot.release(signal);
-      await updates.until(needsReboot, signal);
+      await updates.waitFor(needsReboot, signal);
       onState('reboot-planned');
       if (!(await waitUntilReadyToReboot(options, slot, signal))) {
         logger.info('A reboot is no longer needed.');
@@ -56,26 +56,26 @@ export async function runDaemon(options: DaemonOptions, signal: AbortSignal): Pr
         return;
       }
       isRebooting = false;
-      logger.error(`Failed to reboot: ${problem}. Retrying in ${goDuration(retryMs)}.`);
+      logger.error(`Failed to reboot: ${problem}. Retrying in ${formatGoDuration(retryMs)}.`);
       await slot.release(signal);
       await clock.sleep(retryMs, { signal });
     }
   } finally {
-    if (!isRebooting) await slot.leave();
+    if (!isRebooting) await slot.releaseOnExit();
   }
 }
 
 /** Waits for a reboot slot and warns logged-in users. Returns false if the update was canceled in the meantime. */
 async function waitUntilReadyToReboot(
   { updates, machine, clock, logger }: DaemonOptions,
-  slot: Turn,
+  slot: RebootSlot,
   signal: AbortSignal,
 ): Promise<boolean> {
   const finished = new AbortController();
   const updateCanceled = new AbortController();
   const abortSignal = AbortSignal.any([signal, updateCanceled.signal]);
   void updates
-    .until((operation) => !needsReboot(operation), AbortSignal.any([signal, finished.signal]))
+    .waitFor((operation) => !needsReboot(operation), AbortSignal.any([signal, finished.signal]))
     .then(
       () => updateCanceled.abort(),
       () => undefined,
@@ -83,7 +83,7 @@ async function waitUntilReadyToReboot(
   try {
     // The reboot window may close during the grace period for logged-in users.
     do {
-      await slot.take(abortSignal);
+      await slot.acquire(abortSignal);
       if (await machine.warnLogins(`System reboot in ${loginGraceMs / 60_000} minutes!`)) {
         logger.info(`Logins detected, delaying reboot for ${loginGraceMs / 60_000} minutes.`);
         await clock.sleep(loginGraceMs, { signal: abortSignal });

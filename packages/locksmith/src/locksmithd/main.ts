@@ -1,7 +1,7 @@
 // Entry point of locksmithd.
 import { execFile, spawn } from 'node:child_process';
 import { promisify } from 'node:util';
-import { exitCodeOf, jsonLogger, ownMachineId, randomPrng, systemClock } from '@corral/kit';
+import { waitForExitCode, jsonLogger, localMachineId, randomPrng, systemClock } from '@corral/kit';
 import { updateStatusFile } from '../update-status.js';
 import type { Machine } from './daemon.js';
 import { runLocksmithd } from './run.js';
@@ -22,7 +22,7 @@ const machine: Machine = {
   },
   async reboot() {
     const command = spawn('systemctl', ['reboot'], { stdio: 'inherit' });
-    const code = await exitCodeOf(command, 'systemctl');
+    const code = await waitForExitCode(command, 'systemctl');
     if (code !== 0) throw new Error(`systemctl reboot exited with ${code}`);
   },
 };
@@ -37,6 +37,6 @@ process.exitCode = await runLocksmithd(process.argv.slice(2), {
   prng: randomPrng(),
   signal: stopController.signal,
   machine,
-  machineId: ownMachineId,
+  machineId: localMachineId,
   statusFile: updateStatusFile,
 });

@@ -3,21 +3,21 @@ import { dirname } from 'node:path';
 import type { EtcdClient } from '@corral/etcd-client';
 import { TlsFilesError, errorMessage, withoutPassword } from '@corral/kit';
 import type { Logger } from '@corral/kit';
-import { connect, connectionProblem } from '../connect.js';
-import type { Means } from '../connect.js';
+import { connect, describeConnectionError } from '../connect.js';
+import type { ConnectDependencies } from '../connect.js';
 import { RebootLock } from '../reboot-lock.js';
 import type { RebootLockOptions } from '../reboot-lock.js';
-import { currentOrNext } from '../windows.js';
+import { currentOrNextPeriod } from '../windows.js';
 import type { RebootWindow } from '../windows.js';
 import { Coordinator } from './coordinator.js';
 import { runDaemon } from './daemon.js';
 import type { Machine } from './daemon.js';
 import { readSettings } from './settings.js';
 import type { Settings } from './settings.js';
-import { UpdateFile, needsReboot } from './updates.js';
-import type { Updates } from './updates.js';
+import { UpdateStatusWatcher, needsReboot } from './updates.js';
+import type { UpdateSource } from './updates.js';
 
-export type Io = Means &
+export type Io = ConnectDependencies &
   Pick<RebootLockOptions, 'prng'> & {
     readonly stdout: (text: string) => void;
     readonly logger: Logger;
@@ -66,7 +66,7 @@ async function run({ strategy, window, options }: Settings, io: Io): Promise<voi
   const coordinator = await Coordinator.claim(dirname(statusFile), strategy);
   let etcd: EtcdClient | undefined;
   try {
-    const updates = new UpdateFile({ path: statusFile, clock, logger });
+    const updates = new UpdateStatusWatcher({ path: statusFile, clock, logger });
     // The "reboot" strategy does not use the lock, so it needs no etcd client.
     etcd = strategy === 'reboot' ? undefined : connect(options, io);
     const endpoints = etcd?.endpoints.map(withoutPassword);
@@ -79,7 +79,7 @@ async function run({ strategy, window, options }: Settings, io: Io): Promise<voi
     const lock = useLock ? candidateLock : undefined;
     const machineId = io.machineId() ?? '';
     if (lock && machineId === '') throw new Error('Failed to set up lock: Cannot read machine-id');
-    const onState = coordinator.tell.bind(coordinator);
+    const onState = coordinator.setState.bind(coordinator);
     await runDaemon({ window, lock, machineId, updates, machine, clock, logger, onState }, signal);
   } finally {
     etcd?.close();
@@ -88,14 +88,14 @@ async function run({ strategy, window, options }: Settings, io: Io): Promise<voi
 }
 
 /** For the `best-effort` strategy. Returns false if etcd has not responded by the time an update needs a reboot. */
-async function waitForEtcd(lock: RebootLock, updates: Updates, io: Io): Promise<boolean> {
+async function waitForEtcd(lock: RebootLock, updates: UpdateSource, io: Io): Promise<boolean> {
   const { clock, logger, signal } = io;
   logger.warn('Strategy "best-effort" is deprecated. Set "etcd-lock" or "reboot"');
   for (;;) {
-    const problem = await lock.status({ signal }).then(() => undefined, connectionProblem);
+    const problem = await lock.status({ signal }).then(() => undefined, describeConnectionError);
     signal.throwIfAborted();
     if (problem === undefined) return true;
-    if (needsReboot(updates.now())) {
+    if (needsReboot(updates.currentOperation())) {
       logger.warn(`Rebooting without the lock: ${problem}`);
       return false;
     }
@@ -108,7 +108,7 @@ function logWindow(window: RebootWindow | undefined, { clock, logger }: Io): voi
     logger.info('No configured reboot window');
     return;
   }
-  const { begin, end } = currentOrNext(window, clock);
+  const { begin, end } = currentOrNextPeriod(window, clock);
   const [from, to] = [begin, end].map((time) => new Date(time).toString());
   logger.info(`Next window begins at ${from} and ends at ${to}`);
 }

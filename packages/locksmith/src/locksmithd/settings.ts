@@ -1,8 +1,8 @@
 // Parses locksmithd's settings: its flags, and the environment variables that the service loads
 // from CoreOS's configuration files. No I/O.
-import { helpColumns } from '@corral/kit';
+import { formatHelpColumns } from '@corral/kit';
 import { LocksmithError } from '../errors.js';
-import { optionRows, readOptions } from '../options.js';
+import { optionHelpRows, readOptions } from '../options.js';
 import type { Options } from '../options.js';
 import { parseWindow } from '../windows.js';
 import type { RebootWindow } from '../windows.js';
@@ -69,7 +69,7 @@ function usage(): string {
   return (
     'NAME:\n\tlocksmithd - reboot this machine when an update requires it\n\n' +
     `VERSION:\n\t${version}\n\n` +
-    `OPTIONS:\n${helpColumns('\t', optionRows('LOCKSMITHD'))}\n` +
-    `VARIABLES:\n${helpColumns('\t', variableRows)}`
+    `OPTIONS:\n${formatHelpColumns('\t', optionHelpRows('LOCKSMITHD'))}\n` +
+    `VARIABLES:\n${formatHelpColumns('\t', variableRows)}`
   );
 }

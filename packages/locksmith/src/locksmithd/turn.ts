@@ -1,13 +1,13 @@
 // Acquires this machine's reboot slot: it waits for the reboot window and, if locking is enabled,
 // for the lock. The lock is never held outside the window, so that other machines can reboot.
-import { backoff, errorMessage, goDuration } from '@corral/kit';
+import { backoff, errorMessage, formatGoDuration } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
-import { connectionProblem } from '../connect.js';
-import type { Locked, RebootLock } from '../reboot-lock.js';
-import { currentOrNext } from '../windows.js';
+import { describeConnectionError } from '../connect.js';
+import type { LockResult, RebootLock } from '../reboot-lock.js';
+import { currentOrNextPeriod } from '../windows.js';
 import type { RebootWindow } from '../windows.js';
 
-export type TurnOptions = {
+export type RebootSlotOptions = {
   readonly window: RebootWindow | undefined;
   /** Undefined means that the machine reboots without coordinating with others. */
   readonly lock: RebootLock | undefined;
@@ -16,8 +16,8 @@ export type TurnOptions = {
   readonly logger: Logger;
 };
 
-export class Turn {
-  readonly #options: TurnOptions;
+export class RebootSlot {
+  readonly #options: RebootSlotOptions;
   /**
    * Whether this machine may hold the lock. Initially true, because it may have acquired the lock
    * before the last reboot.
@@ -25,20 +25,20 @@ export class Turn {
   #mayHoldLock: boolean;
   #lastWarning = '';
 
-  constructor(options: TurnOptions) {
+  constructor(options: RebootSlotOptions) {
     this.#options = options;
     this.#mayHoldLock = options.lock !== undefined;
   }
 
   /** Resolves when the machine may reboot. */
-  async take(signal: AbortSignal): Promise<void> {
+  async acquire(signal: AbortSignal): Promise<void> {
     const { clock, logger } = this.#options;
     let retryDelays = createBackoff();
     for (;;) {
       const waitMs = this.#msUntilWindow();
       if (waitMs > 0) {
         await this.release(signal);
-        logger.info(`Waiting for ${goDuration(waitMs)} to reboot.`);
+        logger.info(`Waiting for ${formatGoDuration(waitMs)} to reboot.`);
         await clock.sleep(waitMs, { signal });
         retryDelays = createBackoff();
       } else if (await this.#tryLock(retryDelays, signal)) {
@@ -69,7 +69,7 @@ export class Turn {
   }
 
   /** Makes one attempt to release the lock before the process exits. */
-  async leave(): Promise<void> {
+  async releaseOnExit(): Promise<void> {
     const problem = await this.#releaseOnce();
     if (problem === undefined) return;
     this.#options.logger.error(`This machine may still hold the lock: ${problem}`);
@@ -103,7 +103,7 @@ export class Turn {
     const { lock, machineId } = this.#options;
     if (lock === undefined) return true;
     this.#mayHoldLock = true;
-    let result: Locked;
+    let result: LockResult;
     let owner: string | undefined;
     try {
       result = await lock.lock(machineId, 'locksmithd reboots it after an update', { signal });
@@ -145,7 +145,7 @@ export class Turn {
     // each time.
     const [firstLine = ''] = problem.split('\n');
     if (firstLine !== this.#lastWarning) {
-      logger.warn(`${problem}. Retrying in ${goDuration(waitMs)}.`);
+      logger.warn(`${problem}. Retrying in ${formatGoDuration(waitMs)}.`);
     }
     this.#lastWarning = firstLine;
     await clock.sleep(waitMs, { signal });
@@ -153,7 +153,7 @@ export class Turn {
 
   #msUntilWindow(): number {
     const { window, clock } = this.#options;
-    return window === undefined ? 0 : currentOrNext(window, clock).begin - clock.wallTime();
+    return window === undefined ? 0 : currentOrNextPeriod(window, clock).begin - clock.wallTime();
   }
 }
 
@@ -165,5 +165,5 @@ function createBackoff(): ReturnType<typeof backoff> {
 
 /** For connection errors, includes the endpoints that were tried. */
 function describeError(error: unknown): string {
-  return connectionProblem(error) ?? errorMessage(error);
+  return describeConnectionError(error) ?? errorMessage(error);
 }

@@ -12,10 +12,10 @@ import type { UpdateStatus } from '../update-status.js';
 type Operation = UpdateStatus['operation'];
 
 /** The part of update_engine that locksmithd needs. */
-export interface Updates {
-  now(): Operation;
+export interface UpdateSource {
+  currentOperation(): Operation;
   /** Resolves once the current operation satisfies `predicate`. Rejects when the signal aborts. */
-  until(predicate: (operation: Operation) => boolean, signal: AbortSignal): Promise<void>;
+  waitFor(predicate: (operation: Operation) => boolean, signal: AbortSignal): Promise<void>;
 }
 
 export function needsReboot(operation: Operation): boolean {
@@ -24,7 +24,7 @@ export function needsReboot(operation: Operation): boolean {
 
 const pollIntervalMs = 10_000;
 
-export class UpdateFile implements Updates {
+export class UpdateStatusWatcher implements UpdateSource {
   readonly #path: string;
   readonly #clock: Clock;
   readonly #logger: Logger;
@@ -37,7 +37,7 @@ export class UpdateFile implements Updates {
   }
 
   /** An unreadable status counts as idle, so it never causes a reboot. */
-  now(): Operation {
+  currentOperation(): Operation {
     try {
       const { operation, newVersion } = loadStatus(this.#path);
       this.#logIfChanged('update status', { operation, newVersion });
@@ -48,7 +48,7 @@ export class UpdateFile implements Updates {
     }
   }
 
-  until(predicate: (operation: Operation) => boolean, signal: AbortSignal): Promise<void> {
+  waitFor(predicate: (operation: Operation) => boolean, signal: AbortSignal): Promise<void> {
     return new Promise((resolve, reject) => {
       const finish = (settle: () => void): void => {
         watcher?.close();
@@ -57,7 +57,7 @@ export class UpdateFile implements Updates {
         settle();
       };
       const check = (): void => {
-        if (predicate(this.now())) finish(resolve);
+        if (predicate(this.currentOperation())) finish(resolve);
       };
       const onAbort = (): void => finish(() => reject(signal.reason as Error));
       const watcher = this.#watch(check);

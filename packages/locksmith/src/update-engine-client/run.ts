@@ -1,7 +1,7 @@
 // Implements the flags of CoreOS's update_engine_client for a node that has no update_engine.
 import { errorMessage, goFlagsMessage, parseGoFlags } from '@corral/kit';
 import { loadStatus, saveStatus } from '../status-file.js';
-import { idleUpdate, updateStatusForm } from '../update-status.js';
+import { idleUpdate, formatUpdateStatus } from '../update-status.js';
 
 export type Io = {
   readonly stdout: (text: string) => void;
@@ -46,7 +46,7 @@ export function runUpdateEngineClient(args: readonly string[], io: Io): number {
   }
   try {
     if (isSet('reset_status')) saveStatus(io.statusFile, idleUpdate);
-    if (isSet('status')) io.stdout(updateStatusForm(loadStatus(io.statusFile)));
+    if (isSet('status')) io.stdout(formatUpdateStatus(loadStatus(io.statusFile)));
   } catch (error) {
     io.stderr(`update_engine_client: ${errorMessage(error)}\n`);
     return 1;

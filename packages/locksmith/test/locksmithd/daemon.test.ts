@@ -5,11 +5,11 @@ import { ManualClock, refusingUrl } from '@corral/kit/testing';
 import { EtcdClient } from '@corral/etcd-client';
 import { RebootLock } from '@corral/locksmith';
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { live } from '../support/daemon.js';
-import type { Life } from '../support/daemon.js';
-import { key, useStore } from '../support/store.js';
+import { startDaemon } from '../support/daemon.js';
+import type { TestDaemon } from '../support/daemon.js';
+import { lockKey, useCluster } from '../support/store.js';
 
-const cluster = useStore();
+const cluster = useCluster();
 let lock: RebootLock;
 
 beforeEach(() => {
@@ -24,7 +24,7 @@ function waitFor(check: () => void | Promise<void>): Promise<void> {
   return vi.waitFor(check, { timeout: 10_000, interval: 5 });
 }
 
-const waitForReboot = (daemon: Life): Promise<void> =>
+const waitForReboot = (daemon: TestDaemon): Promise<void> =>
   waitFor(() => expect(daemon.reboots()).toBe(1));
 const lockFullMessage = 'Failed to acquire lock: semaphore is at 0. Retrying in 10s.';
 const unlockedMessage = 'Unlocked existing lock for this machine';
@@ -33,10 +33,10 @@ describe('locksmithd main loop', () => {
   it('releases the lock that the machine held before its reboot', async () => {
     await lock.lock('own', 'a reboot');
 
-    const { said: messages } = live(cluster().client);
+    const { messages } = startDaemon(cluster().client);
 
     await waitFor(() => expect(messages()).toEqual([unlockedMessage]));
-    expect(await cluster().value(key)).toBe('{"semaphore":1,"max":1,"holders":[]}');
+    expect(await cluster().value(lockKey)).toBe('{"semaphore":1,"max":1,"holders":[]}');
   });
 
   it('leaves the lock to the program that owns it, and reboots after its release', async () => {
@@ -44,13 +44,13 @@ describe('locksmithd main loop', () => {
     await lock.lock('own', 'a reboot');
     await lock.lock('own', 'an upgrade', { releasedBy: 'corral upgrade' });
 
-    const daemon = live(cluster().client);
+    const daemon = startDaemon(cluster().client);
     const heldMessage = 'corral upgrade holds the lock for this machine';
-    await waitFor(() => expect(daemon.said()).toEqual([heldMessage]));
+    await waitFor(() => expect(daemon.messages()).toEqual([heldMessage]));
     daemon.updates.needReboot();
     const waitingMessage = 'Failed to acquire lock: corral upgrade holds it for this machine';
     await waitFor(() =>
-      expect(daemon.said()).toEqual([heldMessage, `${waitingMessage}. Retrying in 10s.`]),
+      expect(daemon.messages()).toEqual([heldMessage, `${waitingMessage}. Retrying in 10s.`]),
     );
 
     expect([daemon.reboots(), await listHolders()]).toEqual([0, ['own']]);
@@ -61,7 +61,7 @@ describe('locksmithd main loop', () => {
   });
 
   it('reboots only once an update needs a reboot', async () => {
-    const daemon = live(cluster().client);
+    const daemon = startDaemon(cluster().client);
     daemon.updates.change('UPDATE_STATUS_DOWNLOADING');
     daemon.updates.change('UPDATE_STATUS_FINALIZING');
     daemon.updates.change('UPDATE_STATUS_IDLE');
@@ -73,13 +73,13 @@ describe('locksmithd main loop', () => {
 
     expect(daemon.states).toEqual(['running', 'reboot-planned', 'rebooting']);
     expect(await listHolders()).toEqual(['own']);
-    await daemon.end();
+    await daemon.stop();
     expect(await listHolders()).toEqual(['own']);
   });
 
   it('reboots without the lock if locking is disabled', async () => {
     await lock.lock('m1', 'a reboot');
-    const daemon = live(cluster().client, { isLocking: false });
+    const daemon = startDaemon(cluster().client, { isLocking: false });
 
     daemon.updates.needReboot();
     await waitForReboot(daemon);
@@ -89,9 +89,9 @@ describe('locksmithd main loop', () => {
 
   it('waits for the lock, warns once, and reboots as soon as it is free', async () => {
     await lock.lock('m1', 'a reboot');
-    const daemon = live(cluster().client);
+    const daemon = startDaemon(cluster().client);
     daemon.updates.needReboot();
-    await waitFor(() => expect(daemon.said()).toEqual([lockFullMessage]));
+    await waitFor(() => expect(daemon.messages()).toEqual([lockFullMessage]));
     const getSpy = vi.spyOn(cluster().client.keys, 'get');
     onTestFinished(() => getSpy.mockRestore());
     await daemon.clock.advance(10_000);
@@ -101,14 +101,14 @@ describe('locksmithd main loop', () => {
     await lock.unlock('m1');
     await waitForReboot(daemon);
 
-    expect(daemon.said()).toEqual([lockFullMessage, 'Reboot sent. Going to sleep.']);
+    expect(daemon.messages()).toEqual([lockFullMessage, 'Reboot sent. Going to sleep.']);
   });
 
   it('reboots one machine at a time', async () => {
     let rebooting = 0;
     let rebootingMax = 0;
-    const start = (id: string): Life =>
-      live(cluster().client, {
+    const start = (id: string): TestDaemon =>
+      startDaemon(cluster().client, {
         id,
         reboot: () => {
           rebooting += 1;
@@ -124,7 +124,7 @@ describe('locksmithd main loop', () => {
       await waitFor(() => expect(rebooting).toBe(1));
       const [id = ''] = await listHolders();
       const daemon = daemons[ids.indexOf(id)];
-      await daemon?.end();
+      await daemon?.stop();
       rebooting = 0;
       // The machine comes back up with no pending update.
       start(id);
@@ -135,10 +135,10 @@ describe('locksmithd main loop', () => {
   });
 
   it('holds the lock and waits five minutes if a user is logged in', async () => {
-    const daemon = live(cluster().client, { hasLogins: true });
+    const daemon = startDaemon(cluster().client, { hasLogins: true });
     daemon.updates.needReboot();
     await waitFor(() =>
-      expect(daemon.said()).toEqual(['Logins detected, delaying reboot for 5 minutes.']),
+      expect(daemon.messages()).toEqual(['Logins detected, delaying reboot for 5 minutes.']),
     );
 
     await daemon.clock.advance(299_000);
@@ -149,27 +149,27 @@ describe('locksmithd main loop', () => {
   });
 
   it('releases the lock if the update is canceled or the daemon stops before the reboot', async () => {
-    const daemon = live(cluster().client, { hasLogins: true });
+    const daemon = startDaemon(cluster().client, { hasLogins: true });
     daemon.updates.needReboot();
     await waitFor(async () => expect(await listHolders()).toEqual(['own']));
 
     daemon.updates.change('UPDATE_STATUS_IDLE');
     await waitFor(async () => expect(await listHolders()).toEqual([]));
-    expect(daemon.said()).toContain('A reboot is no longer needed.');
+    expect(daemon.messages()).toContain('A reboot is no longer needed.');
     daemon.updates.needReboot();
     await waitFor(async () => expect(await listHolders()).toEqual(['own']));
-    await daemon.end();
+    await daemon.stop();
 
     expect([daemon.reboots(), await listHolders()]).toEqual([0, []]);
   });
 
   it('releases the lock if the reboot fails, and retries later', async () => {
     const results = [() => Promise.reject(new Error('no systemd')), () => Promise.resolve()];
-    const daemon = live(cluster().client, { reboot: () => results.shift()!() });
+    const daemon = startDaemon(cluster().client, { reboot: () => results.shift()!() });
     daemon.updates.needReboot();
-    await waitFor(() => expect(daemon.said()).toContain(unlockedMessage));
+    await waitFor(() => expect(daemon.messages()).toContain(unlockedMessage));
 
-    expect(daemon.said()[0]).toBe('Failed to reboot: no systemd. Retrying in 5m0s.');
+    expect(daemon.messages()[0]).toBe('Failed to reboot: no systemd. Retrying in 5m0s.');
     expect(await listHolders()).toEqual([]);
     await waitFor(() => expect(daemon.clock.pendingTimers).toBe(1));
     await daemon.clock.advance(300_000);
@@ -183,15 +183,15 @@ describe('locksmithd main loop', () => {
     const unreachableClient = new EtcdClient({ endpoints, timeoutMs: 20 });
     onTestFinished(() => unreachableClient.close());
     let client = unreachableClient;
-    const daemon = live({
+    const daemon = startDaemon({
       get keys() {
         return client.keys;
       },
       watch: (...args) => client.watch(...args),
     });
     daemon.updates.needReboot();
-    await waitFor(() => expect(daemon.said()).toHaveLength(1));
-    expect(daemon.said()[0]).toMatch(
+    await waitFor(() => expect(daemon.messages()).toHaveLength(1));
+    expect(daemon.messages()[0]).toMatch(
       /^Unlocking old locks failed: client: etcd cluster is unavailable[^]*ECONNREFUSED[^]*Retrying in 10s\.$/,
     );
 
@@ -202,7 +202,7 @@ describe('locksmithd main loop', () => {
     }
 
     await waitForReboot(daemon);
-    expect(daemon.said()).toHaveLength(2);
+    expect(daemon.messages()).toHaveLength(2);
   });
 });
 
@@ -214,10 +214,10 @@ describe('reboot windows', () => {
 
   it('waits for the window to open without holding the lock', async () => {
     await lock.lock('own', 'a reboot');
-    const daemon = live(cluster().client, { clock: clockAtNoon(), window: ['14:00', '1h'] });
+    const daemon = startDaemon(cluster().client, { clock: clockAtNoon(), window: ['14:00', '1h'] });
     daemon.updates.needReboot();
     await waitFor(() =>
-      expect(daemon.said()).toEqual([unlockedMessage, 'Waiting for 2h0m0s to reboot.']),
+      expect(daemon.messages()).toEqual([unlockedMessage, 'Waiting for 2h0m0s to reboot.']),
     );
 
     expect(await listHolders()).toEqual([]);
@@ -228,14 +228,14 @@ describe('reboot windows', () => {
 
   it('does not reboot if the window closes while waiting for the lock', async () => {
     await lock.lock('m1', 'a reboot');
-    const daemon = live(cluster().client, { clock: clockAtNoon(), window: ['12:00', '1h'] });
+    const daemon = startDaemon(cluster().client, { clock: clockAtNoon(), window: ['12:00', '1h'] });
     daemon.updates.needReboot();
-    await waitFor(() => expect(daemon.said()).toEqual([lockFullMessage]));
+    await waitFor(() => expect(daemon.messages()).toEqual([lockFullMessage]));
 
     daemon.clock.stepWallTime(2 * hourMs);
     await lock.unlock('m1');
     await waitFor(() =>
-      expect(daemon.said()).toEqual([lockFullMessage, 'Waiting for 22h0m0s to reboot.']),
+      expect(daemon.messages()).toEqual([lockFullMessage, 'Waiting for 22h0m0s to reboot.']),
     );
 
     expect([daemon.reboots(), await listHolders()]).toEqual([0, []]);
@@ -244,17 +244,17 @@ describe('reboot windows', () => {
   });
 
   it('does not reboot if the window closes during the grace period for logged-in users', async () => {
-    const daemon = live(cluster().client, {
+    const daemon = startDaemon(cluster().client, {
       clock: clockAtNoon(),
       window: ['11:58', '4m'],
       hasLogins: true,
     });
     daemon.updates.needReboot();
     const loginsMessage = 'Logins detected, delaying reboot for 5 minutes.';
-    await waitFor(() => expect(daemon.said()).toEqual([loginsMessage]));
+    await waitFor(() => expect(daemon.messages()).toEqual([loginsMessage]));
 
     await daemon.clock.advance(300_000);
-    await waitFor(() => expect(daemon.said().at(-1)).toBe('Waiting for 23h53m0s to reboot.'));
+    await waitFor(() => expect(daemon.messages().at(-1)).toBe('Waiting for 23h53m0s to reboot.'));
 
     expect([daemon.reboots(), await listHolders()]).toEqual([0, []]);
   });

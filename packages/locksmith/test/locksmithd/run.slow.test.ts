@@ -12,15 +12,15 @@ import { readSettings } from '../../src/locksmithd/settings.js';
 import { runLocksmithd } from '../../src/locksmithd/run.js';
 import type { Io } from '../../src/locksmithd/run.js';
 import { saveStatus } from '../../src/status-file.js';
-import { useStore } from '../support/store.js';
+import { useCluster } from '../support/store.js';
 
-const cluster = useStore();
+const cluster = useCluster();
 const needRebootStatus = { ...idleUpdate, operation: 'UPDATE_STATUS_UPDATED_NEED_REBOOT' } as const;
 
 type RunningDaemon = {
-  readonly folder: string;
+  readonly dir: string;
   readonly statusFile: string;
-  readonly said: () => readonly string[];
+  readonly messages: () => readonly string[];
   readonly output: () => string;
   readonly reboots: () => number;
   readonly terminate: () => void;
@@ -35,7 +35,7 @@ function createTempDir(): string {
 
 function startLocksmithd(
   environment: Io['environment'],
-  { folder: dir = createTempDir(), ...io }: Partial<Io> & { readonly folder?: string } = {},
+  { dir = createTempDir(), ...io }: Partial<Io> & { readonly dir?: string } = {},
   ...args: readonly string[]
 ): RunningDaemon {
   const log = new RecordingLog();
@@ -70,9 +70,9 @@ function startLocksmithd(
   });
   const messages = (): readonly string[] => log.lines.map(({ message }) => message);
   return {
-    folder: dir,
+    dir,
     statusFile,
-    said: messages,
+    messages,
     code,
     terminate,
     output: () => output,
@@ -108,7 +108,7 @@ describe('locksmithd exit codes', () => {
   ])('exits with a message for the environment %j', async (environment, code, message) => {
     const daemon = startLocksmithd(environment);
 
-    expect([await daemon.code, daemon.said()]).toEqual([code, [message]]);
+    expect([await daemon.code, daemon.messages()]).toEqual([code, [message]]);
   });
 
   it.each([
@@ -124,15 +124,15 @@ describe('locksmithd exit codes', () => {
 
   it('exits with 1 if another locksmithd is the update coordinator', async () => {
     const first = startLocksmithd({});
-    await waitFor(() => expect(first.said()).toContain('locksmithd starting'));
+    await waitFor(() => expect(first.messages()).toContain('locksmithd starting'));
 
-    const second = startLocksmithd({}, { folder: first.folder });
+    const second = startLocksmithd({}, { dir: first.dir });
 
-    expect([await second.code, second.said().at(-1)]).toEqual([
+    expect([await second.code, second.messages().at(-1)]).toEqual([
       1,
       "unable to become 'update coordinator': another locksmithd is running",
     ]);
-    const claimPromise = Coordinator.claim(first.folder, 'reboot');
+    const claimPromise = Coordinator.claim(first.dir, 'reboot');
     await expect(claimPromise).rejects.toMatchObject({ code: 'E_COORDINATOR' });
   });
 
@@ -144,16 +144,16 @@ describe('locksmithd exit codes', () => {
       LOCKSMITHD_ETCD_CAFILE: '/nowhere/ca.pem',
     });
 
-    expect([await withoutMachineId.code, withoutMachineId.said().at(-1)]).toEqual([
+    expect([await withoutMachineId.code, withoutMachineId.messages().at(-1)]).toEqual([
       1,
       'Failed to set up lock: Cannot read machine-id',
     ]);
-    expect([await withMissingCa.code, withMissingCa.said().at(-1)]).toEqual([
+    expect([await withMissingCa.code, withMissingCa.messages().at(-1)]).toEqual([
       1,
       'Failed to set up lock: open /nowhere/ca.pem: no such file or directory',
     ]);
     // The coordinator socket must have been closed, or it would keep the process alive.
-    (await Coordinator.claim(withMissingCa.folder, 'reboot')).close();
+    (await Coordinator.claim(withMissingCa.dir, 'reboot')).close();
   });
 });
 
@@ -183,8 +183,7 @@ describe('locksmithd strategies', () => {
       LOCKSMITHD_GROUP: 'web',
     };
     const daemon = startLocksmithd(environment);
-    const readStateFile = (): string =>
-      readFileSync(join(daemon.folder, 'coordinator.conf'), 'utf8');
+    const readStateFile = (): string => readFileSync(join(daemon.dir, 'coordinator.conf'), 'utf8');
     await waitFor(() =>
       expect(readStateFile()).toBe('NAME=locksmithd\nSTRATEGY=etcd-lock\nSTATE=running\n'),
     );
@@ -198,7 +197,7 @@ describe('locksmithd strategies', () => {
       note: { reason: 'locksmithd reboots it after an update' },
     });
     daemon.terminate();
-    expect([await daemon.code, daemon.said().at(-1)]).toEqual([
+    expect([await daemon.code, daemon.messages().at(-1)]).toEqual([
       0,
       'Received interrupt/termination signal - locksmithd is exiting.',
     ]);
@@ -228,7 +227,7 @@ describe('locksmithd strategies', () => {
     await waitFor(() => expect([withEtcd.reboots(), withoutEtcd.reboots()]).toEqual([1, 1]));
 
     expect((await createLock().status()).holders).toHaveLength(1);
-    expect([withEtcd.said(), withoutEtcd.said()]).toEqual([
+    expect([withEtcd.messages(), withoutEtcd.messages()]).toEqual([
       expect.arrayContaining([deprecationWarning]),
       expect.arrayContaining([
         deprecationWarning,
@@ -241,10 +240,13 @@ describe('locksmithd strategies', () => {
     const clock = new ManualClock();
     const daemon = startLocksmithd({}, { clock });
     saveStatus(daemon.statusFile, needRebootStatus);
-    await waitFor(() => expect(daemon.said()).toContain('Reboot sent. Going to sleep.'));
+    await waitFor(() => expect(daemon.messages()).toContain('Reboot sent. Going to sleep.'));
 
     await clock.advance(7 * 24 * 3_600_000);
 
-    expect([await daemon.code, daemon.said().at(-1)]).toEqual([1, 'Tried to reboot but did not!']);
+    expect([await daemon.code, daemon.messages().at(-1)]).toEqual([
+      1,
+      'Tried to reboot but did not!',
+    ]);
   });
 });

@@ -6,15 +6,15 @@ import { RebootLock, parseWindow } from '@corral/locksmith';
 import type { RebootLockOptions, UpdateStatus } from '@corral/locksmith';
 import { onTestFinished } from 'vitest';
 import { runDaemon } from '../../src/locksmithd/daemon.js';
-import type { Updates } from '../../src/locksmithd/updates.js';
+import type { UpdateSource } from '../../src/locksmithd/updates.js';
 
 type Operation = UpdateStatus['operation'];
 
-export class FakeUpdates implements Updates {
+export class FakeUpdates implements UpdateSource {
   #operation: Operation = 'UPDATE_STATUS_IDLE';
   readonly #changes = new EventTarget();
 
-  now(): Operation {
+  currentOperation(): Operation {
     return this.#operation;
   }
 
@@ -27,7 +27,7 @@ export class FakeUpdates implements Updates {
     this.change('UPDATE_STATUS_UPDATED_NEED_REBOOT');
   }
 
-  async until(predicate: (operation: Operation) => boolean, signal: AbortSignal): Promise<void> {
+  async waitFor(predicate: (operation: Operation) => boolean, signal: AbortSignal): Promise<void> {
     while (!predicate(this.#operation)) {
       await new Promise((resolve, reject) => {
         this.#changes.addEventListener('change', resolve, { once: true });
@@ -38,18 +38,18 @@ export class FakeUpdates implements Updates {
   }
 }
 
-export type Life = {
+export type TestDaemon = {
   readonly updates: FakeUpdates;
   readonly clock: ManualClock;
   readonly states: readonly string[];
   /** Returns the logged messages, in order. */
-  readonly said: () => readonly string[];
+  readonly messages: () => readonly string[];
   readonly reboots: () => number;
   /** Simulates SIGTERM, and resolves when the daemon has stopped. */
-  readonly end: () => Promise<void>;
+  readonly stop: () => Promise<void>;
 };
 
-export function live(
+export function startDaemon(
   etcd: RebootLockOptions['etcd'],
   options: {
     readonly id?: string;
@@ -59,7 +59,7 @@ export function live(
     readonly hasLogins?: boolean;
     readonly reboot?: () => Promise<void>;
   } = {},
-): Life {
+): TestDaemon {
   const { id: machineId = 'own', clock = new ManualClock(), isLocking = true } = options;
   const logger = new RecordingLog();
   const updates = new FakeUpdates();
@@ -93,8 +93,8 @@ export function live(
     updates,
     clock,
     states,
-    end: stop,
-    said: () => logger.lines.map(({ message }) => message),
+    stop,
+    messages: () => logger.lines.map(({ message }) => message),
     reboots: () => reboots,
   };
 }

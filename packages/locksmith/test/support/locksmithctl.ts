@@ -3,7 +3,7 @@ import { seededPrng, systemClock } from '@corral/kit';
 import type { Io } from '../../src/locksmithctl/context.js';
 import { runLocksmithctl } from '../../src/locksmithctl/run.js';
 
-export type Ran = {
+export type RunResult = {
   readonly code: number;
   readonly stdout: string;
   readonly stderr: string;
@@ -11,7 +11,10 @@ export type Ran = {
   readonly programs: readonly string[];
 };
 
-export async function locksmithctl(args: readonly string[], io: Partial<Io> = {}): Promise<Ran> {
+export async function locksmithctl(
+  args: readonly string[],
+  io: Partial<Io> = {},
+): Promise<RunResult> {
   let stdout = '';
   let stderr = '';
   const programs: string[] = [];

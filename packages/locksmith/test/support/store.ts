@@ -18,11 +18,11 @@ export type TestCluster = {
 };
 
 /** The directory of locksmith's locks. `lockKey` is the lock for machines without a group. */
-export const home = '/coreos.com/updateengine/rebootlock';
-export const key = `${home}/semaphore`;
+export const lockRoot = '/coreos.com/updateengine/rebootlock';
+export const lockKey = `${lockRoot}/semaphore`;
 
 /** Shares one cluster among all tests in a file, and deletes the locks before each test. */
-export function useStore(): () => TestCluster {
+export function useCluster(): () => TestCluster {
   let dir: string;
   let members: readonly RunningMember[] = [];
   let cluster: TestCluster;
@@ -37,7 +37,7 @@ export function useStore(): () => TestCluster {
     cluster = { urls, client, value };
   });
   beforeEach(async () => {
-    await cluster.client.keys.delete(home, { recursive: true }).catch(() => undefined);
+    await cluster.client.keys.delete(lockRoot, { recursive: true }).catch(() => undefined);
   });
   afterAll(async () => {
     cluster.client.close();

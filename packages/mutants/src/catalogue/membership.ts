@@ -61,7 +61,7 @@ export const membership: readonly Mutant[] = [
     rule: 'R17',
     does: 'never notifies a removed member of its removal',
     file: 'raft/src/core.ts',
-    from: 'this.farewells.set(node, index);',
+    from: 'this.unannouncedRemovals.set(node, index);',
     to: '',
     judge: 'tests',
     tests: 'raft/test/dissertation.test.ts',

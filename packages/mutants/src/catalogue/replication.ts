@@ -4,8 +4,8 @@ import type { Edit, Mutant } from './mutant.js';
 /** A leader that looks for the last common entry in small steps: slow, right, and it shows more. */
 const smallSteps: Edit = {
   file: 'raft/src/leader.ts',
-  from: 'progress.refused(message.index, nextProbe)',
-  to: 'progress.refused(message.index, Math.max(0, nextProbe - 4))',
+  from: 'progress.onRejected(message.index, nextProbe)',
+  to: 'progress.onRejected(message.index, Math.max(0, nextProbe - 4))',
 };
 
 export const replication: readonly Mutant[] = [

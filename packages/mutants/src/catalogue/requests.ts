@@ -37,7 +37,7 @@ export const requests: readonly Mutant[] = [
     rule: 'R26',
     does: 'once removed, reports a request as not applied although a snapshot may include it',
     file: 'kv-raft/src/member/proposals.ts',
-    from: 'if (pending.attempts > 0) pending.covered = true;',
+    from: 'if (pending.attempts > 0) pending.mayBeInSnapshot = true;',
     to: '',
     judge: 'tests',
     tests: 'kv-raft/test/member/proposals.test.ts',

@@ -1,6 +1,6 @@
 // The words of the command line, as one value. Nothing is ignored silently.
 import { parseArgs } from 'node:util';
-import { argumentsMessage } from '@corral/kit';
+import { parseArgsErrorMessage } from '@corral/kit';
 import type { Mutant } from '../catalogue/mutant.js';
 
 export type Command = {
@@ -49,7 +49,7 @@ export function parseCommand(words: readonly string[], mutants: readonly Mutant[
   try {
     return parse(words, mutants);
   } catch (error) {
-    return { kind: 'mistake', message: argumentsMessage(error) };
+    return { kind: 'mistake', message: parseArgsErrorMessage(error) };
   }
 }
 

@@ -11,7 +11,7 @@ import type {
   TxnRequest,
 } from '../requests/requests.js';
 import type { AuthStore } from './auth-store.js';
-import type { Asker, AuthError, Right } from './records.js';
+import type { Requester, AuthError, AccessType } from './records.js';
 
 export class Access {
   readonly #auth: AuthStore;
@@ -23,13 +23,13 @@ export class Access {
   }
 
   refusalOfRange(
-    requester: Asker,
+    requester: Requester,
     request: Pick<RangeRequest, 'key' | 'rangeEnd'>,
   ): AuthError | undefined {
     return this.#checkKeys(requester, 'read', request.key, request.rangeEnd);
   }
 
-  refusalOfPut(requester: Asker, { key, lease, prevKv }: PutRequest): AuthError | undefined {
+  refusalOfPut(requester: Requester, { key, lease, prevKv }: PutRequest): AuthError | undefined {
     return (
       this.#checkKeys(requester, 'write', key) ??
       // Attaching a key to a lease affects who may revoke it, since revoking requires write access
@@ -39,7 +39,7 @@ export class Access {
     );
   }
 
-  refusalOfDelete(requester: Asker, request: DeleteRangeRequest): AuthError | undefined {
+  refusalOfDelete(requester: Requester, request: DeleteRangeRequest): AuthError | undefined {
     const { key, rangeEnd, prevKv } = request;
     return (
       this.#checkKeys(requester, 'write', key, rangeEnd) ??
@@ -48,7 +48,10 @@ export class Access {
   }
 
   /** Checks both branches, regardless of which one will run. */
-  refusalOfTxn(requester: Asker, { compare, success, failure }: TxnRequest): AuthError | undefined {
+  refusalOfTxn(
+    requester: Requester,
+    { compare, success, failure }: TxnRequest,
+  ): AuthError | undefined {
     // Skip the traversal when auth is disabled.
     if (!this.#auth.enabled) return undefined;
     return (
@@ -59,13 +62,13 @@ export class Access {
   }
 
   /** Checks the permission for every key attached to a lease. */
-  refusalOfLease(requester: Asker, accessType: Right, id: bigint): AuthError | undefined {
+  refusalOfLease(requester: Requester, accessType: AccessType, id: bigint): AuthError | undefined {
     if (this.#auth.refusalOfRoot(requester) === undefined) return undefined;
     const keys = this.#getLease(id)?.keys ?? [];
     return findFirstError(keys, (key) => this.#checkKeys(requester, accessType, key));
   }
 
-  #checkOperation(requester: Asker, operation: RequestOp): AuthError | undefined {
+  #checkOperation(requester: Requester, operation: RequestOp): AuthError | undefined {
     const { requestRange, requestPut, requestDeleteRange, requestTxn } = operation;
     if (requestRange !== undefined) return this.refusalOfRange(requester, requestRange);
     if (requestPut !== undefined) return this.refusalOfPut(requester, requestPut);
@@ -75,8 +78,8 @@ export class Access {
   }
 
   #checkKeys(
-    requester: Asker,
-    accessType: Right,
+    requester: Requester,
+    accessType: AccessType,
     key: Bytes,
     rangeEnd = '',
   ): AuthError | undefined {

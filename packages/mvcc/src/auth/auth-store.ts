@@ -3,14 +3,14 @@
 import type { KeyRange } from '../requests/key-range.js';
 import { isEmptyRange, keyRange } from '../requests/key-range.js';
 import type { Bytes } from '../requests/requests.js';
-import { permits, rightsOf } from './records.js';
+import { permits, mergePermissions } from './records.js';
 import type {
-  Asker,
+  Requester,
   AuthData,
   AuthError,
   Permission,
-  Right,
-  Rights,
+  AccessType,
+  PermittedRanges,
   Role,
   User,
 } from './records.js';
@@ -24,7 +24,7 @@ export class AuthStore {
   #users = new Map<string, User>();
   #roles = new Map<string, Role>();
   /** Cache of each user's permitted ranges. Filled on demand and cleared on every change. */
-  #permittedRanges = new Map<string, Rights>();
+  #permittedRanges = new Map<string, PermittedRanges>();
 
   /** If false, every request is allowed. */
   get enabled(): boolean {
@@ -152,7 +152,7 @@ export class AuthStore {
   }
 
   /** Returns an error unless the requester may administer the cluster. */
-  refusalOfRoot({ name }: Asker): AuthError | undefined {
+  refusalOfRoot({ name }: Requester): AuthError | undefined {
     if (!this.#enabled) return undefined;
     if (name === '') return 'emptyUserName';
     const user = this.#users.get(name);
@@ -162,8 +162,8 @@ export class AuthStore {
 
   /** Returns an error unless the requester may read or write every key in `range`. */
   refusalOfKeys(
-    { name, revision }: Asker,
-    accessType: Right,
+    { name, revision }: Requester,
+    accessType: AccessType,
     range: KeyRange,
   ): AuthError | undefined {
     if (!this.#enabled) return undefined;
@@ -191,11 +191,11 @@ export class AuthStore {
     this.#permittedRanges.clear();
   }
 
-  #getPermittedRanges(user: User): Rights {
+  #getPermittedRanges(user: User): PermittedRanges {
     let ranges = this.#permittedRanges.get(user.name);
     if (ranges === undefined) {
       const roles = user.roles.flatMap((name) => this.#roles.get(name) ?? []);
-      ranges = rightsOf(roles.flatMap(({ permissions }) => permissions));
+      ranges = mergePermissions(roles.flatMap(({ permissions }) => permissions));
       this.#permittedRanges.set(user.name, ranges);
     }
     return ranges;

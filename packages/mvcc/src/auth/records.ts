@@ -1,7 +1,7 @@
 // Users, roles and permissions as etcd stores them, and the errors of auth requests and permission
 // checks.
 import type { KeyRange } from '../requests/key-range.js';
-import { isCovered, keyRange, unionOf } from '../requests/key-range.js';
+import { isCovered, keyRange, unionRanges } from '../requests/key-range.js';
 import type { Bytes } from '../requests/requests.js';
 
 export type Permission = {
@@ -36,10 +36,10 @@ export type AuthData = {
 };
 
 /** The sender of a request: a user name, and the auth revision at which the user was authenticated. */
-export type Asker = { readonly name: string; readonly revision: number };
+export type Requester = { readonly name: string; readonly revision: number };
 
 /** The requester of an unauthenticated request. */
-export const nobody: Asker = { name: '', revision: 0 };
+export const anonymous: Requester = { name: '', revision: 0 };
 
 /** Auth errors, one for each of etcd's error cases. */
 export type AuthError =
@@ -60,19 +60,19 @@ export type AuthError =
   | 'userExists'
   | 'userNotFound';
 
-export type Right = 'read' | 'write';
-export type Rights = { readonly [accessType in Right]: readonly KeyRange[] };
+export type AccessType = 'read' | 'write';
+export type PermittedRanges = { readonly [accessType in AccessType]: readonly KeyRange[] };
 
 const readWritePermType = 2;
-const permTypes: { readonly [accessType in Right]: number } = { read: 0, write: 1 };
+const permTypes: { readonly [accessType in AccessType]: number } = { read: 0, write: 1 };
 
 /** Merges permissions into sorted ranges. Adjacent ranges are joined, so a request may span both. */
-export function rightsOf(permissions: readonly Permission[]): Rights {
-  const mergeRanges = (accessType: Right): readonly KeyRange[] => {
+export function mergePermissions(permissions: readonly Permission[]): PermittedRanges {
+  const mergeRanges = (accessType: AccessType): readonly KeyRange[] => {
     const matching = permissions.filter(({ permType }) =>
       [permTypes[accessType], readWritePermType].includes(permType),
     );
-    return unionOf(
+    return unionRanges(
       matching.map(({ key, rangeEnd }) => keyRange(key, rangeEnd)),
       [],
     );
@@ -80,6 +80,10 @@ export function rightsOf(permissions: readonly Permission[]): Rights {
   return { read: mergeRanges('read'), write: mergeRanges('write') };
 }
 
-export function permits(permitted: Rights, accessType: Right, range: KeyRange): boolean {
+export function permits(
+  permitted: PermittedRanges,
+  accessType: AccessType,
+  range: KeyRange,
+): boolean {
   return isCovered(permitted[accessType], range);
 }

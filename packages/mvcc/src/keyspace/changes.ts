@@ -10,23 +10,23 @@ import type {
   PutRequest,
   PutResponse,
 } from '../requests/requests.js';
-import type { Parts } from './pace.js';
+import type { Incremental } from './pace.js';
 import type { Version } from './version.js';
 
-export type ChangeInParts = { readonly revision: number; readonly stepsMax: number };
+export type WriteOptions = { readonly revision: number; readonly stepsMax: number };
 
-export function refusalOfPut(keyspace: Keyspace, request: PutRequest): MvccError | undefined {
+export function validatePut(keyspace: Keyspace, request: PutRequest): MvccError | undefined {
   return validateLease(keyspace, request) ?? validateKeyExists(keyspace, request);
 }
 
 /** In a transaction, etcd checks the key before the lease. */
-export function refusalOfPutInTxn(keyspace: Keyspace, request: PutRequest): MvccError | undefined {
+export function validatePutInTxn(keyspace: Keyspace, request: PutRequest): MvccError | undefined {
   return validateKeyExists(keyspace, request) ?? validateLease(keyspace, request);
 }
 
 export function putKey(keyspace: Keyspace, request: PutRequest, revision: number): PutResponse {
   const { key, prevKv, ignoreValue, ignoreLease } = request;
-  const previous = keyspace.index.get(key)?.living;
+  const previous = keyspace.index.get(key)?.live;
   const value = ignoreValue ? (previous?.value ?? '') : request.value;
   const lease = ignoreLease ? (previous?.lease ?? 0n) : request.lease;
   keyspace.put(key, value, lease, revision);
@@ -37,8 +37,8 @@ export function putKey(keyspace: Keyspace, request: PutRequest, revision: number
 export function* deleteKeys(
   keyspace: Keyspace,
   request: DeleteRangeRequest,
-  { revision, stepsMax }: ChangeInParts,
-): Parts<DeleteRangeResponse> {
+  { revision, stepsMax }: WriteOptions,
+): Incremental<DeleteRangeResponse> {
   const prevKvs: Version[] = [];
   const options = { revision, stepsMax, prevKvs: request.prevKv ? prevKvs : undefined };
   let range: KeyRange | undefined = keyRange(request.key, request.rangeEnd);
@@ -53,15 +53,15 @@ export function* deleteKeys(
 }
 
 /** Removes a lease and deletes its keys in key order. */
-export function* endLease(
+export function* revokeLease(
   keyspace: Keyspace,
   id: bigint,
-  { revision, stepsMax }: ChangeInParts,
-): Parts<void> {
+  { revision, stepsMax }: WriteOptions,
+): Incremental<void> {
   const keys = keyspace.leases.get(id)?.keys ?? new Set();
   if (keys.size <= stepsMax) {
     for (const key of [...keys].sort()) {
-      const current = keyspace.index.get(key)?.living;
+      const current = keyspace.index.get(key)?.live;
       if (current !== undefined) keyspace.delete(current, revision);
     }
   } else {
@@ -84,5 +84,5 @@ function validateLease(keyspace: Keyspace, { lease }: PutRequest): MvccError | u
 /** `ignoreValue` and `ignoreLease` keep a field of the existing key, so the key must exist. */
 function validateKeyExists(keyspace: Keyspace, request: PutRequest): MvccError | undefined {
   if (!request.ignoreValue && !request.ignoreLease) return undefined;
-  return keyspace.index.get(request.key)?.living === undefined ? 'keyNotFound' : undefined;
+  return keyspace.index.get(request.key)?.live === undefined ? 'keyNotFound' : undefined;
 }

@@ -1,7 +1,7 @@
 // A chunk of the key index: a few hundred adjacent keys, the latest version of each, and totals
 // over the keys that are not deleted.
 import type { Bytes } from '../requests/requests.js';
-import { Sweep } from './sweep.js';
+import { RangeTombstone } from './sweep.js';
 import { overheadBytes } from './version.js';
 import type { Version } from './version.js';
 
@@ -15,7 +15,7 @@ export class Chunk {
    * since. The array is empty if that applies to every key.
    */
   #versions: (Version | undefined)[];
-  #rangeTombstone: Sweep | undefined;
+  #rangeTombstone: RangeTombstone | undefined;
   /** Number of keys whose latest version is still represented by `#rangeTombstone`. */
   #bulkDeletedCount = 0;
   #liveCount = 0;
@@ -27,7 +27,7 @@ export class Chunk {
     owner: object,
     keys: Bytes[],
     versions: (Version | undefined)[],
-    rangeTombstone?: Sweep,
+    rangeTombstone?: RangeTombstone,
   ) {
     this.owner = owner;
     this.keys = keys;
@@ -55,41 +55,41 @@ export class Chunk {
   }
 
   /** Returns the latest version of the key in `slot`, or undefined if the key is deleted. */
-  livingAt(slot: number): Version | undefined {
-    return this.#versions[slot]?.living;
+  liveVersionAt(slot: number): Version | undefined {
+    return this.#versions[slot]?.live;
   }
 
   /** Returns, by slot, versions whose history covers `revision`. Keys that were deleted by then may be missing. */
   versionsAt(revision: number): readonly (Version | undefined)[] {
     if (this.#rangeTombstone === undefined || revision >= this.#rangeTombstone.modRevision)
       return this.#versions;
-    if (this.#versions.length === 0) return this.#rangeTombstone.before;
+    if (this.#versions.length === 0) return this.#rangeTombstone.versions;
     return this.keys.map((_, slot) => this.versionAt(slot));
   }
 
   /** True if some keys are still represented by a range tombstone. */
-  get isSwept(): boolean {
+  get hasRangeTombstone(): boolean {
     return this.#bulkDeletedCount > 0;
   }
 
   /** Number of keys that are not deleted. */
-  get living(): number {
+  get liveCount(): number {
     return this.#liveCount;
   }
 
   /** Number of live keys that are attached to a lease. */
-  get leased(): number {
+  get leasedCount(): number {
     return this.#leasedCount;
   }
 
   /** Counts the live keys in the slots from `start` up to `end`. */
-  countIn(start: number, end: number): number {
+  countLive(start: number, end: number): number {
     if (this.#liveCount === 0) return 0;
     if (this.#liveCount === this.keys.length) return end - start;
     if (end - start === this.keys.length) return this.#liveCount;
     let count = 0;
     for (let slot = start; slot < end; slot += 1) {
-      if (this.livingAt(slot) !== undefined) count += 1;
+      if (this.liveVersionAt(slot) !== undefined) count += 1;
     }
     return count;
   }
@@ -134,12 +134,16 @@ export class Chunk {
    * Deletes all keys with one range tombstone. No key may be attached to a lease, and the chunk
    * must not already have a range tombstone.
    */
-  sweep(revision: number): {
-    readonly sweep: Sweep;
-    readonly written: number;
-    readonly superseded: number;
+  deleteAll(revision: number): {
+    readonly rangeTombstone: RangeTombstone;
+    readonly writtenBytes: number;
+    readonly supersededBytes: number;
   } {
-    const rangeTombstone = new Sweep(this.#versions as Version[], this.#liveCount, revision);
+    const rangeTombstone = new RangeTombstone(
+      this.#versions as Version[],
+      this.#liveCount,
+      revision,
+    );
     const writtenBytes = this.#keyBytes + this.#liveCount * overheadBytes;
     const supersededBytes = this.#bytes + writtenBytes;
     this.#rangeTombstone = rangeTombstone;
@@ -148,7 +152,7 @@ export class Chunk {
     this.#liveCount = 0;
     this.#bytes = 0;
     this.#keyBytes = 0;
-    return { sweep: rangeTombstone, written: writtenBytes, superseded: supersededBytes };
+    return { rangeTombstone, writtenBytes, supersededBytes };
   }
 
   /** Returns `#versions` with one element per key, ready to be modified. */

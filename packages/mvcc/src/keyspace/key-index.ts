@@ -7,12 +7,12 @@ import type { Bytes } from '../requests/requests.js';
 import type { Version } from './version.js';
 
 /** The keys of a chunk from slot `start` up to, but not including, slot `end`. */
-export type ChunkPart = {
+export type ChunkSlice = {
   readonly chunk: Chunk;
   readonly start: number;
   readonly end: number;
   /** Returns a version of the chunk that may be modified, copying it if necessary. */
-  readonly own: () => Chunk;
+  readonly getWritable: () => Chunk;
 };
 
 const chunkKeysMax = 512;
@@ -60,7 +60,7 @@ export class KeyIndex {
    * covers `revision`. Keys that were deleted by then may be skipped.
    */
   walk(range: KeyRange, revision: number, visit: (version: Version) => boolean): void {
-    this.eachChunk(range, ({ chunk, start, end }) => {
+    this.forEachChunk(range, ({ chunk, start, end }) => {
       const versions = chunk.versionsAt(revision);
       for (let slot = start; slot < Math.min(end, versions.length); slot += 1) {
         const version = versions[slot];
@@ -73,7 +73,7 @@ export class KeyIndex {
   /** Counts the keys in the range, including deleted ones. */
   size(range: KeyRange): number {
     let size = 0;
-    this.eachChunk(range, ({ start, end }) => {
+    this.forEachChunk(range, ({ start, end }) => {
       size += end - start;
       return true;
     });
@@ -83,15 +83,15 @@ export class KeyIndex {
   /** Counts the live keys in the range. Only the first and last chunks need a scan. */
   count(range: KeyRange): number {
     let count = 0;
-    this.eachChunk(range, ({ chunk, start, end }) => {
-      count += chunk.countIn(start, end);
+    this.forEachChunk(range, ({ chunk, start, end }) => {
+      count += chunk.countLive(start, end);
       return true;
     });
     return count;
   }
 
   /** Calls `visit` for each chunk that overlaps the range, until it returns false. */
-  eachChunk(range: KeyRange, visit: (slice: ChunkPart) => boolean): void {
+  forEachChunk(range: KeyRange, visit: (slice: ChunkSlice) => boolean): void {
     if (isEmptyRange(range)) return;
     const { from, to } = range;
     let chunkIndex = this.#findChunk(from);
@@ -105,7 +105,7 @@ export class KeyIndex {
       const end = to === undefined || (keys.at(-1) ?? '') < to ? keys.length : lowerBound(keys, to);
       const visitedIndex = chunkIndex;
       const getWritable = (): Chunk => this.#writableChunk(visitedIndex);
-      if (!visit({ chunk, start, end, own: getWritable }) || end < keys.length) return;
+      if (!visit({ chunk, start, end, getWritable }) || end < keys.length) return;
       chunkIndex += 1;
       start = 0;
     }

@@ -3,17 +3,17 @@
 // next revision, and is the same for all changes of one request.
 import type { Chunk } from './chunk.js';
 import { KeyIndex } from './key-index.js';
-import type { ChunkPart } from './key-index.js';
+import type { ChunkSlice } from './key-index.js';
 import type { KeyRange } from '../requests/key-range.js';
-import { LeaseBook } from './lease-book.js';
+import { LeaseTable } from './lease-book.js';
 import type { Bytes, KeyValue } from '../requests/requests.js';
 import { RevisionLog } from './revision-log.js';
-import { Version, tombstone } from './version.js';
+import { Version, createTombstone } from './version.js';
 
 export class Keyspace {
   #index = new KeyIndex();
   #log = new RevisionLog();
-  #leases = new LeaseBook();
+  #leases = new LeaseTable();
   #revision = 1;
   #compactRevision: number;
   /** Bytes of all versions ever written. `#supersededBytes` counts those that no readable revision needs. */
@@ -42,7 +42,7 @@ export class Keyspace {
     return this.#log;
   }
 
-  get leases(): LeaseBook {
+  get leases(): LeaseTable {
     return this.#leases;
   }
 
@@ -79,7 +79,7 @@ export class Keyspace {
   }
 
   /** Adopts all changes of a copy atomically. */
-  become(copy: Keyspace): void {
+  commitCopy(copy: Keyspace): void {
     this.#index = copy.#index;
     this.#log = copy.#log;
     this.#revision = copy.#revision;
@@ -89,7 +89,7 @@ export class Keyspace {
 
   put(key: Bytes, value: Bytes, lease: bigint, revision: number): void {
     const previous = this.index.get(key);
-    const current = previous?.living;
+    const current = previous?.live;
     this.#putBytes += key.length + value.length;
     const content = {
       key,
@@ -105,7 +105,7 @@ export class Keyspace {
   /** `current` must be the latest version of its key. */
   delete(current: Version, revision: number): void {
     const { key } = current;
-    this.#add(tombstone(key, revision, current), current);
+    this.#add(createTombstone(key, revision, current), current);
   }
 
   /**
@@ -116,7 +116,7 @@ export class Keyspace {
     let stepsLeft = options.stepsMax;
     let deleted = 0;
     let next: Bytes | undefined;
-    this.index.eachChunk(range, (slice) => {
+    this.index.forEachChunk(range, (slice) => {
       const { chunk, start } = slice;
       if (hasNothingToDelete(slice, options)) return true;
       if (stepsLeft <= 0) {
@@ -125,7 +125,7 @@ export class Keyspace {
       }
       if (canDeleteInBulk(slice, options)) {
         stepsLeft -= stepsPerBulkDelete;
-        deleted += this.#deleteChunk(slice.own(), options.revision);
+        deleted += this.#deleteChunk(slice.getWritable(), options.revision);
         return true;
       }
       const end = Math.min(slice.end, start + stepsLeft);
@@ -141,7 +141,7 @@ export class Keyspace {
   stepsToDelete(range: KeyRange, returnsPrevKvs: boolean): number {
     const options = returnsPrevKvs ? { prevKvs: [] } : {};
     let steps = 0;
-    this.index.eachChunk(range, (slice) => {
+    this.index.forEachChunk(range, (slice) => {
       if (hasNothingToDelete(slice, options)) return true;
       steps += canDeleteInBulk(slice, options) ? stepsPerBulkDelete : slice.end - slice.start;
       return true;
@@ -157,10 +157,10 @@ export class Keyspace {
   }
 
   /** Advances the revision by `count`. The skipped revisions cannot be read. */
-  leaveOut(count: number): void {
+  bumpRevision(count: number): void {
     // Every readable revision needs a change, so write a tombstone for the empty key, which no
     // client can request.
-    this.#add(tombstone('', this.#revision + count, undefined), undefined);
+    this.#add(createTombstone('', this.#revision + count, undefined), undefined);
     this.compact(this.#revision);
   }
 
@@ -214,16 +214,13 @@ export class Keyspace {
     this.compact(this.#compactRevision);
   }
 
-  #deleteKeys(
-    { chunk, start, end, own: getWritable }: ChunkPart,
-    options: DeleteRangeOptions,
-  ): number {
+  #deleteKeys({ chunk, start, end, getWritable }: ChunkSlice, options: DeleteRangeOptions): number {
     const { revision, lease, prevKvs } = options;
     let deleted = 0;
     for (let slot = start; slot < end; slot += 1) {
-      const current = chunk.livingAt(slot);
+      const current = chunk.liveVersionAt(slot);
       if (current === undefined || (lease !== undefined && current.lease !== lease)) continue;
-      const deletion = tombstone(current.key, revision, current);
+      const deletion = createTombstone(current.key, revision, current);
       getWritable().replace(slot, deletion);
       this.#record(deletion, current);
       prevKvs?.push(current);
@@ -233,14 +230,10 @@ export class Keyspace {
   }
 
   #deleteChunk(chunk: Chunk, revision: number): number {
-    const {
-      sweep: rangeTombstone,
-      written: writtenBytes,
-      superseded: supersededBytes,
-    } = chunk.sweep(revision);
+    const { rangeTombstone, writtenBytes, supersededBytes } = chunk.deleteAll(revision);
     this.#revision = revision;
     this.#writtenBytes += writtenBytes;
-    this.log.pushSweep(rangeTombstone, supersededBytes);
+    this.log.pushRangeTombstone(rangeTombstone, supersededBytes);
     return rangeTombstone.count;
   }
 
@@ -254,7 +247,7 @@ export class Keyspace {
     const { bytes } = version;
     this.#revision = version.modRevision;
     this.#writtenBytes += bytes;
-    this.log.push(version, (previous?.living?.bytes ?? 0) + (version.version === 0 ? bytes : 0));
+    this.log.push(version, (previous?.live?.bytes ?? 0) + (version.version === 0 ? bytes : 0));
     this.leases.move(version.key, previous?.lease ?? 0n, version.lease);
   }
 }
@@ -278,20 +271,20 @@ export type DeleteRangeProgress = {
 
 type DeleteFilter = Pick<DeleteRangeOptions, 'lease' | 'prevKvs'>;
 
-function hasNothingToDelete({ chunk, start, end }: ChunkPart, { lease }: DeleteFilter): boolean {
-  return start === end || chunk.living === 0 || (lease !== undefined && chunk.leased === 0);
+function hasNothingToDelete({ chunk, start, end }: ChunkSlice, { lease }: DeleteFilter): boolean {
+  return start === end || chunk.liveCount === 0 || (lease !== undefined && chunk.leasedCount === 0);
 }
 
 /** True if the whole chunk can be deleted with a range tombstone, without visiting its keys. */
 function canDeleteInBulk(
-  { chunk, start, end }: ChunkPart,
+  { chunk, start, end }: ChunkSlice,
   { lease, prevKvs }: DeleteFilter,
 ): boolean {
-  const coversChunk = end - start === chunk.keys.length && chunk.living >= bulkDeleteKeysMin;
+  const coversChunk = end - start === chunk.keys.length && chunk.liveCount >= bulkDeleteKeysMin;
   return (
     coversChunk &&
-    !chunk.isSwept &&
-    chunk.leased === 0 &&
+    !chunk.hasRangeTombstone &&
+    chunk.leasedCount === 0 &&
     lease === undefined &&
     prevKvs === undefined
   );

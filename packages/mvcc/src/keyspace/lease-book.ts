@@ -12,7 +12,7 @@ export type Lease = {
 
 type MutableLease = Lease & { renewedAt: number; readonly keys: Set<Bytes> };
 
-export class LeaseBook {
+export class LeaseTable {
   readonly #leases = new Map<bigint, MutableLease>();
 
   get size(): number {

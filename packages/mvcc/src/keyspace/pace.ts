@@ -4,13 +4,13 @@
 import type { Keyspace } from './keyspace.js';
 
 /** A computation that yields between batches of work and finally returns a `Value`. */
-export type Parts<Value> = Generator<undefined, Value>;
+export type Incremental<Value> = Generator<undefined, Value>;
 
 /** The number of steps between two yields, which takes about a millisecond. */
-export const stepsMaxByDefault = 5000;
+export const defaultStepsMax = 5000;
 
 /** Counts the steps of an operation across all of its loops. */
-export class Pace {
+export class StepBudget {
   readonly #stepsMax: number;
   #stepsLeft: number;
 
@@ -29,7 +29,7 @@ export class Pace {
 }
 
 /** Runs an incremental computation to the end without pausing. */
-export function finished<Value>(task: Parts<Value>): Value {
+export function runToCompletion<Value>(task: Incremental<Value>): Value {
   let step = task.next();
   while (step.done !== true) step = task.next();
   return step.value;
@@ -39,7 +39,10 @@ export function finished<Value>(task: Parts<Value>): Value {
  * Runs `task`, and keeps compaction from freeing currently readable revisions from its first yield
  * until it ends.
  */
-export function* holdingCompaction<Value>(keyspace: Keyspace, task: Parts<Value>): Parts<Value> {
+export function* withCompactionHeld<Value>(
+  keyspace: Keyspace,
+  task: Incremental<Value>,
+): Incremental<Value> {
   let step = task.next();
   if (step.done === true) return step.value;
   const release = keyspace.holdCompaction();

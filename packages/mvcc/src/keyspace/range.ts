@@ -3,18 +3,20 @@
 // started.
 import { keyRange } from '../requests/key-range.js';
 import type { Keyspace } from './keyspace.js';
-import { Pace, finished, stepsMaxByDefault } from './pace.js';
-import type { Parts } from './pace.js';
+import { StepBudget, runToCompletion, defaultStepsMax } from './pace.js';
+import type { Incremental } from './pace.js';
 import type { Version } from './version.js';
 import { walkInParts } from './walk.js';
-import { sortedInParts } from './sorting.js';
+import { sortInParts } from './sorting.js';
 import type { KeyValue, RangeRequest, RangeResponse } from '../requests/requests.js';
 
 /** The caller must have checked that the requested revision is readable. */
 export function readRange(keyspace: Keyspace, request: RangeRequest): RangeResponse {
   const { revision } = keyspace;
   if (request.rangeEnd === '') return readKey(keyspace, request, revision);
-  return finished(rangeInParts(keyspace, request, revision, new Pace(stepsMaxByDefault)));
+  return runToCompletion(
+    rangeInParts(keyspace, request, revision, new StepBudget(defaultStepsMax)),
+  );
 }
 
 /** Like `readRange`, but incremental. The result is unaffected by concurrent writes. */
@@ -22,8 +24,8 @@ export function* rangeInParts(
   keyspace: Keyspace,
   request: RangeRequest,
   currentRevision: number,
-  budget: Pace,
-): Parts<RangeResponse> {
+  budget: StepBudget,
+): Incremental<RangeResponse> {
   if (request.rangeEnd === '') return readKey(keyspace, request, currentRevision);
   const isSorted = request.sortTarget !== 0 || request.sortOrder === 2;
   const limit = request.limit > 0 ? request.limit : Infinity;
@@ -66,8 +68,8 @@ function* findMatches(
   request: RangeRequest,
   currentRevision: number,
   kvsMax: number,
-  budget: Pace,
-): Parts<RangeMatches> {
+  budget: StepBudget,
+): Incremental<RangeMatches> {
   const { index } = keyspace;
   const revision = request.revision > 0 ? request.revision : currentRevision;
   const isFiltered = hasFilter(request);
@@ -110,19 +112,22 @@ function passesFilters(request: RangeRequest, kv: KeyValue): boolean {
 function* sortKvs(
   request: RangeRequest,
   kvs: readonly KeyValue[],
-  budget: Pace,
-): Parts<readonly KeyValue[]> {
+  budget: StepBudget,
+): Incremental<readonly KeyValue[]> {
   const order = request.sortOrder === 2 ? -1 : 1;
   if (request.sortTarget === 0) return order === 1 ? kvs : kvs.toReversed();
   const target = sortTargets[request.sortTarget] ?? 'key';
   const compare = (a: KeyValue, b: KeyValue): number =>
     a[target] < b[target] ? -order : a[target] > b[target] ? order : 0;
-  return yield* sortedInParts(kvs, compare, budget);
+  return yield* sortInParts(kvs, compare, budget);
 }
 
 const sortTargets = ['key', 'version', 'createRevision', 'modRevision', 'value'] as const;
 
-function* withoutValues(kvs: readonly KeyValue[], budget: Pace): Parts<readonly KeyValue[]> {
+function* withoutValues(
+  kvs: readonly KeyValue[],
+  budget: StepBudget,
+): Incremental<readonly KeyValue[]> {
   const stripped: KeyValue[] = [];
   for (const kv of kvs) {
     stripped.push(withoutValue(kv));

@@ -1,22 +1,22 @@
 // Runs a read-only transaction incrementally at one revision, while writes continue.
 import type { Keyspace } from './keyspace.js';
-import type { Pace, Parts } from './pace.js';
+import type { StepBudget, Incremental } from './pace.js';
 import { rangeInParts } from './range.js';
-import { refused } from '../requests/errors.js';
+import { errorResult } from '../requests/errors.js';
 import type { Result } from '../requests/errors.js';
-import { planInParts, refusalOfPlan } from './transaction.js';
+import { planInParts, validatePlan } from './transaction.js';
 import type { Plan } from './transaction.js';
 import type { ResponseOp, TxnRequest, TxnResponse } from '../requests/requests.js';
 
 export function* readTxnInParts(
   keyspace: Keyspace,
   request: TxnRequest,
-  budget: Pace,
-): Parts<Result<TxnResponse>> {
+  budget: StepBudget,
+): Incremental<Result<TxnResponse>> {
   const { revision, compactRevision } = keyspace;
   const plan = yield* planInParts(keyspace, request, revision, budget);
-  const error = refusalOfPlan(keyspace, plan, { revision, compactRevision });
-  if (error !== undefined) return refused(error);
+  const error = validatePlan(keyspace, plan, { revision, compactRevision });
+  if (error !== undefined) return errorResult(error);
   return { ok: true, response: yield* readPlanInParts(keyspace, plan, revision, budget) };
 }
 
@@ -24,8 +24,8 @@ function* readPlanInParts(
   keyspace: Keyspace,
   plan: Plan,
   currentRevision: number,
-  budget: Pace,
-): Parts<TxnResponse> {
+  budget: StepBudget,
+): Incremental<TxnResponse> {
   const responses: ResponseOp[] = [];
   for (const { operation, nested } of plan.steps) {
     const { requestRange } = operation;

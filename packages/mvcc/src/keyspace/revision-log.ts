@@ -1,13 +1,13 @@
 // All versions in write order, for watchers, compaction and snapshots. Positions count from the
 // first version ever written, and stay valid when the oldest blocks are dropped.
-import type { Sweep } from './sweep.js';
+import type { RangeTombstone } from './sweep.js';
 import type { Version } from './version.js';
 
 /** Consecutive versions, or the tombstones of one range tombstone, starting at position `start`. */
 type Block = {
   readonly start: number;
   readonly versions: Version[];
-  readonly sweep: Sweep | undefined;
+  readonly rangeTombstone: RangeTombstone | undefined;
   /** Running total of superseded bytes after each version. A range tombstone has a single entry. */
   readonly superseded: number[];
 };
@@ -48,7 +48,10 @@ export class RevisionLog {
   /** `superseded` is the number of bytes that become unnecessary once this version's revision is compacted. */
   push(version: Version, superseded: number): void {
     let block = this.#blocks.at(-1);
-    if (block?.sweep !== undefined || (block?.versions.length ?? blockLength) >= blockLength) {
+    if (
+      block?.rangeTombstone !== undefined ||
+      (block?.versions.length ?? blockLength) >= blockLength
+    ) {
       block = this.#startBlock(undefined);
     }
     this.#supersededBytes += superseded;
@@ -58,7 +61,7 @@ export class RevisionLog {
   }
 
   /** Appends all tombstones of a bulk deletion. */
-  pushSweep(rangeTombstone: Sweep, superseded: number): void {
+  pushRangeTombstone(rangeTombstone: RangeTombstone, superseded: number): void {
     this.#supersededBytes += superseded;
     this.#startBlock(rangeTombstone).superseded.push(this.#supersededBytes);
     this.#end += rangeTombstone.count;
@@ -66,16 +69,18 @@ export class RevisionLog {
 
   at(position: number): Version | undefined {
     const block = this.#findBlock(position);
-    return block?.sweep === undefined
+    return block?.rangeTombstone === undefined
       ? block?.versions[position - block.start]
-      : block.sweep.at(position - block.start);
+      : block.rangeTombstone.at(position - block.start);
   }
 
   /** Returns the bytes superseded by the versions before `position`, which must be the start of a revision. */
   supersededBefore(position: number): number {
     const block = this.#findBlock(position - 1);
     if (block === undefined) return 0;
-    return block.superseded[block.sweep === undefined ? position - 1 - block.start : 0] ?? 0;
+    return (
+      block.superseded[block.rangeTombstone === undefined ? position - 1 - block.start : 0] ?? 0
+    );
   }
 
   /** Returns the first position whose version has this revision or a later one. */
@@ -96,15 +101,15 @@ export class RevisionLog {
     this.#blocks.splice(0, Math.max(this.#findBlockIndex(position), 0));
   }
 
-  #startBlock(rangeTombstone: Sweep | undefined): Block {
-    const block = { start: this.#end, versions: [], sweep: rangeTombstone, superseded: [] };
+  #startBlock(rangeTombstone: RangeTombstone | undefined): Block {
+    const block = { start: this.#end, versions: [], rangeTombstone, superseded: [] };
     this.#blocks.push(block);
     return block;
   }
 
   #revisionAt(position: number): number {
     const block = this.#findBlock(position);
-    return (block?.sweep ?? block?.versions[position - block.start])?.modRevision ?? 0;
+    return (block?.rangeTombstone ?? block?.versions[position - block.start])?.modRevision ?? 0;
   }
 
   #findBlock(position: number): Block | undefined {
@@ -128,6 +133,6 @@ export class RevisionLog {
   }
 }
 
-function blockEnd({ start, versions, sweep: rangeTombstone }: Block): number {
+function blockEnd({ start, versions, rangeTombstone }: Block): number {
   return start + (rangeTombstone?.count ?? versions.length);
 }

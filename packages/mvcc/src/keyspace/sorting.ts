@@ -1,5 +1,5 @@
 // An incremental merge sort. Short runs are sorted natively and then merged pairwise.
-import type { Pace, Parts } from './pace.js';
+import type { StepBudget, Incremental } from './pace.js';
 
 type Compare<Item> = (a: Item, b: Item) => number;
 
@@ -7,11 +7,11 @@ type Compare<Item> = (a: Item, b: Item) => number;
 const runLength = 4096;
 
 /** The sort is stable. */
-export function* sortedInParts<Item>(
+export function* sortInParts<Item>(
   items: readonly Item[],
   compare: Compare<Item>,
-  budget: Pace,
-): Parts<readonly Item[]> {
+  budget: StepBudget,
+): Incremental<readonly Item[]> {
   if (items.length <= runLength) return items.toSorted(compare);
   let runs: (readonly Item[])[] = [];
   for (let i = 0; i < items.length; i += runLength) {
@@ -32,8 +32,8 @@ function* merge<Item>(
   left: readonly Item[],
   right: readonly Item[],
   compare: Compare<Item>,
-  budget: Pace,
-): Parts<readonly Item[]> {
+  budget: StepBudget,
+): Incremental<readonly Item[]> {
   const [leftLast, rightFirst] = [left.at(-1), right[0]];
   if (leftLast === undefined || rightFirst === undefined || compare(leftLast, rightFirst) <= 0)
     return left.concat(right);

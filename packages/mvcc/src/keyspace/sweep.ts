@@ -1,10 +1,10 @@
 // Represents the deletion of a run of adjacent keys. Individual tombstones are created lazily, so
 // the deletion itself takes no time per key.
 import type { Bytes } from '../requests/requests.js';
-import { tombstone } from './version.js';
+import { createTombstone } from './version.js';
 import type { Version } from './version.js';
 
-export class Sweep {
+export class RangeTombstone {
   readonly modRevision: number;
   /** Number of keys deleted. */
   readonly count: number;
@@ -34,14 +34,14 @@ export class Sweep {
       else end = middle;
     }
     const version = this.#versions[slot];
-    if (version?.living === undefined) return version;
+    if (version?.live === undefined) return version;
     const deletion = this.#tombstoneFor(version, slot);
     this.#createdOnDemand.set(slot, deletion);
     return deletion;
   }
 
   /** Versions whose history covers the revisions before the deletion. */
-  get before(): readonly Version[] {
+  get versions(): readonly Version[] {
     return this.#versions;
   }
 
@@ -55,7 +55,7 @@ export class Sweep {
     if (this.#isMaterialized) return;
     this.#isMaterialized = true;
     this.#versions = this.#versions.map((version, slot) => {
-      if (version.living === undefined) return version;
+      if (version.live === undefined) return version;
       const deletion = this.#tombstoneFor(version, slot);
       this.#tombstones.push(deletion);
       return deletion;
@@ -64,6 +64,8 @@ export class Sweep {
   }
 
   #tombstoneFor(version: Version, slot: number): Version {
-    return this.#createdOnDemand.get(slot) ?? tombstone(version.key, this.modRevision, version);
+    return (
+      this.#createdOnDemand.get(slot) ?? createTombstone(version.key, this.modRevision, version)
+    );
   }
 }

@@ -1,13 +1,13 @@
 // Runs transactions in three steps. First, evaluate the comparisons, including nested ones, against
 // the current store to choose the branches. Then validate the chosen operations. Finally, execute
 // them all.
-import { deleteKeys, putKey, refusalOfPutInTxn } from './changes.js';
-import type { ChangeInParts } from './changes.js';
+import { deleteKeys, putKey, validatePutInTxn } from './changes.js';
+import type { WriteOptions } from './changes.js';
 import type { MvccError } from '../requests/errors.js';
 import { keyRange } from '../requests/key-range.js';
 import type { Keyspace } from './keyspace.js';
-import { Pace } from './pace.js';
-import type { Parts } from './pace.js';
+import { StepBudget } from './pace.js';
+import type { Incremental } from './pace.js';
 import { rangeInParts, readRange } from './range.js';
 import { walkInParts } from './walk.js';
 import type {
@@ -34,8 +34,8 @@ export function* planInParts(
   keyspace: Keyspace,
   request: TxnRequest,
   revision: number,
-  budget: Pace,
-): Parts<Plan> {
+  budget: StepBudget,
+): Incremental<Plan> {
   let succeeded = true;
   for (const compare of request.compare) {
     succeeded = yield* evaluateCompare(keyspace, compare, revision, budget);
@@ -55,7 +55,7 @@ export function* planInParts(
  * True if the transaction only compares, puts and reads a few single keys, as most from clients and
  * Kubernetes do.
  */
-export function isShort({ compare, success, failure }: TxnRequest): boolean {
+export function isShortTxn({ compare, success, failure }: TxnRequest): boolean {
   return (
     compare.length + success.length + failure.length <= shortTxnSizeMax &&
     compare.every(isSingleKey) &&
@@ -65,14 +65,14 @@ export function isShort({ compare, success, failure }: TxnRequest): boolean {
 }
 
 /** Runs a short transaction without generators, which would cost more than the work itself. */
-export function runShort(keyspace: Keyspace, request: TxnRequest): TxnResponse | MvccError {
+export function runShortTxn(keyspace: Keyspace, request: TxnRequest): TxnResponse | MvccError {
   const { revision } = keyspace;
   const succeeded = request.compare.every((compare) =>
     evaluateKeyCompare(keyspace, compare, revision),
   );
   const operations = succeeded ? request.success : request.failure;
   const steps = operations.map((operation) => ({ operation, nested: undefined }));
-  const error = refusalOfPlan(keyspace, { succeeded, steps });
+  const error = validatePlan(keyspace, { succeeded, steps });
   if (error !== undefined) return error;
   const responses = operations.map(({ requestPut, requestRange }): ResponseOp => {
     if (requestRange !== undefined) return { responseRange: readRange(keyspace, requestRange) };
@@ -95,7 +95,7 @@ function isSingleKey({ rangeEnd }: Pick<Compare, 'rangeEnd'>): boolean {
 type Revisions = Pick<Keyspace, 'revision' | 'compactRevision'>;
 
 /** Returns the first error in the plan. Errors of puts take precedence over errors of reads. */
-export function refusalOfPlan(
+export function validatePlan(
   keyspace: Keyspace,
   plan: Plan,
   revisions: Revisions = keyspace,
@@ -103,22 +103,22 @@ export function refusalOfPlan(
   return (
     findFirstError(
       plan,
-      ({ requestPut }) => requestPut && refusalOfPutInTxn(keyspace, requestPut),
+      ({ requestPut }) => requestPut && validatePutInTxn(keyspace, requestPut),
     ) ??
     findFirstError(plan, ({ requestRange }) => {
-      return requestRange && refusalOfRevision(revisions, requestRange.revision);
+      return requestRange && validateRevision(revisions, requestRange.revision);
     })
   );
 }
 
 /** A read may specify any readable revision, or 0 for the current one. */
-export function refusalOfRevision(revisions: Revisions, revision: number): MvccError | undefined {
+export function validateRevision(revisions: Revisions, revision: number): MvccError | undefined {
   if (revision > revisions.revision) return 'futureRevision';
   return revision !== 0 && revision < revisions.compactRevision ? 'compacted' : undefined;
 }
 
 /** Counts the plan's operations and the keys that they may touch. Stops counting past `workMax`. */
-export function workOf(keyspace: Keyspace, plan: Plan, workMax: number): number {
+export function estimateWork(keyspace: Keyspace, plan: Plan, workMax: number): number {
   let work = 0;
   for (const { operation, nested } of plan.steps) {
     const { requestDeleteRange: deletion, requestRange: read } = operation;
@@ -129,7 +129,7 @@ export function workOf(keyspace: Keyspace, plan: Plan, workMax: number): number 
     } else if (read !== undefined && read.rangeEnd !== '') {
       work += keyspace.index.size(keyRange(read.key, read.rangeEnd));
     }
-    if (nested !== undefined) work += workOf(keyspace, nested, workMax - work);
+    if (nested !== undefined) work += estimateWork(keyspace, nested, workMax - work);
     if (work > workMax) break;
   }
   return work;
@@ -139,9 +139,9 @@ export function workOf(keyspace: Keyspace, plan: Plan, workMax: number): number 
 export function* runPlanInParts(
   keyspace: Keyspace,
   plan: Plan,
-  options: ChangeInParts,
-  budget = new Pace(options.stepsMax),
-): Parts<TxnResponse> {
+  options: WriteOptions,
+  budget = new StepBudget(options.stepsMax),
+): Incremental<TxnResponse> {
   const responses: ResponseOp[] = [];
   for (const { operation, nested } of plan.steps) {
     const { requestRange, requestPut, requestDeleteRange } = operation;
@@ -207,8 +207,8 @@ function* evaluateCompare(
   keyspace: Keyspace,
   compare: Compare,
   revision: number,
-  budget: Pace,
-): Parts<boolean> {
+  budget: StepBudget,
+): Incremental<boolean> {
   if (isSingleKey(compare)) return evaluateKeyCompare(keyspace, compare, revision);
   const range = keyRange(compare.key, compare.rangeEnd);
   let keyCount = 0;

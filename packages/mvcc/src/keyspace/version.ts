@@ -39,13 +39,13 @@ export class Version implements KeyValue {
    */
   at(revision: number): Version | undefined {
     let version: Version | undefined = this.#previous;
-    if (this.modRevision <= revision) return this.living;
+    if (this.modRevision <= revision) return this.live;
     while (version !== undefined && version.modRevision > revision) version = version.#previous;
-    return version?.living;
+    return version?.live;
   }
 
   /** This version, or undefined if it is a tombstone. */
-  get living(): Version | undefined {
+  get live(): Version | undefined {
     return this.version === 0 ? undefined : this;
   }
 
@@ -58,7 +58,11 @@ export class Version implements KeyValue {
 export const overheadBytes = 128;
 
 /** `previous` must be the latest version of the key. */
-export function tombstone(key: Bytes, modRevision: number, previous: Version | undefined): Version {
+export function createTombstone(
+  key: Bytes,
+  modRevision: number,
+  previous: Version | undefined,
+): Version {
   return new Version(
     { key, createRevision: 0, modRevision, version: 0, value: '', lease: 0n },
     previous,

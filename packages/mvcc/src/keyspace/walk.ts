@@ -3,7 +3,7 @@
 import type { KeyRange } from '../requests/key-range.js';
 import type { Bytes } from '../requests/requests.js';
 import type { KeyIndex } from './key-index.js';
-import type { Pace, Parts } from './pace.js';
+import type { StepBudget, Incremental } from './pace.js';
 import type { Version } from './version.js';
 
 /** An incremental form of `KeyIndex.walk`. */
@@ -11,9 +11,9 @@ export function* walkInParts(
   index: KeyIndex,
   { from, to }: KeyRange,
   revision: number,
-  budget: Pace,
+  budget: StepBudget,
   visit: (version: Version) => boolean,
-): Parts<void> {
+): Incremental<void> {
   let next: Bytes | undefined = from;
   while (next !== undefined) {
     const remaining = { from: next, to };

@@ -16,12 +16,12 @@ export type MvccError =
   | 'tooManyOperations'
   | 'valueProvided';
 
-export type Refused<Reason = MvccError> = { readonly ok: false; readonly error: Reason };
+export type ErrorResult<Reason = MvccError> = { readonly ok: false; readonly error: Reason };
 export type Result<Response, Reason = MvccError> =
   | { readonly ok: true; readonly response: Response }
-  | Refused<Reason>;
+  | ErrorResult<Reason>;
 
-export function refused<Reason = MvccError>(error: Reason): Refused<Reason> {
+export function errorResult<Reason = MvccError>(error: Reason): ErrorResult<Reason> {
   return { ok: false, error };
 }
 

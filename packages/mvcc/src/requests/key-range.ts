@@ -25,7 +25,7 @@ export function isEmptyRange({ from, to }: KeyRange): boolean {
 }
 
 /** Merges two lists of ranges into one that is sorted and has no overlaps. */
-export function unionOf(first: readonly KeyRange[], second: readonly KeyRange[]): KeyRange[] {
+export function unionRanges(first: readonly KeyRange[], second: readonly KeyRange[]): KeyRange[] {
   const sorted = [...first, ...second].sort((a, b) =>
     a.from < b.from ? -1 : a.from > b.from ? 1 : 0,
   );

@@ -28,7 +28,7 @@ export function* contentHash(
   };
   const release = keyspace.holdCompaction();
   try {
-    while (walk.continue(addVersion)) {
+    while (walk.resume(addVersion)) {
       yield;
       remaining = versionsMax;
     }

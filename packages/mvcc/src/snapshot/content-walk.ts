@@ -34,7 +34,7 @@ export class ContentWalk {
    * Continues the walk until `visit` returns false. `visit` is called without a version for keys
    * that the index phase skips. Returns false when the walk is complete.
    */
-  continue(visit: (version?: Version) => boolean): boolean {
+  resume(visit: (version?: Version) => boolean): boolean {
     return this.#walkIndex(visit) || this.#walkLog(visit);
   }
 
@@ -74,7 +74,7 @@ export class ContentWalk {
    */
   #baseVersion(version: Version): Version | undefined {
     if (version.modRevision <= this.compactRevision) return undefined;
-    const base = version.previous?.living;
+    const base = version.previous?.live;
     return base !== undefined && base.modRevision < this.compactRevision ? base : undefined;
   }
 }

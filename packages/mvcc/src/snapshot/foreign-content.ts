@@ -2,7 +2,7 @@
 import { Keyspace } from '../keyspace/keyspace.js';
 import type { Bytes, KeyValue } from '../requests/requests.js';
 
-export type ForeignContent = {
+export type ImportedContent = {
   /** Below this revision, only the latest version of each key counts. 0 means that the history is complete. */
   readonly compactRevision: number;
   /** In write order. A `version` of 0 marks a deletion. */
@@ -10,7 +10,7 @@ export type ForeignContent = {
   readonly leases: readonly { readonly id: bigint; readonly grantedTtl: number }[];
 };
 
-export function keyspaceOf({ compactRevision, versions, leases }: ForeignContent): Keyspace {
+export function importKeyspace({ compactRevision, versions, leases }: ImportedContent): Keyspace {
   /** The latest version of each key before the compacted revision. An interrupted compaction can leave several. */
   const baseVersions = new Map<Bytes, KeyValue>();
   const history: KeyValue[] = [];

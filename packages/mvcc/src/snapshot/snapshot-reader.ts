@@ -4,7 +4,7 @@ import { ByteReader, ChunkSource } from '@corral/store/bytes';
 import { MvccSnapshotError } from '../requests/errors.js';
 import { hash32 } from './hash32.js';
 import { Keyspace } from '../keyspace/keyspace.js';
-import type { Parts } from '../keyspace/pace.js';
+import type { Incremental } from '../keyspace/pace.js';
 import type { KeyValue } from '../requests/requests.js';
 import type { EndRecord } from './snapshot-format.js';
 import {
@@ -18,7 +18,7 @@ import {
 } from './snapshot-format.js';
 
 /** The chunks may be split at any position. Yields after each frame, which is about 128 KiB. */
-export function* readSnapshot(chunks: Iterable<Uint8Array>): Parts<Keyspace> {
+export function* readSnapshot(chunks: Iterable<Uint8Array>): Incremental<Keyspace> {
   const source = new ChunkSource(chunks);
   const preambleBytes = source.take(preamble.length) ?? throwTruncated();
   const magicLength = preamble.length - 1;
@@ -29,7 +29,7 @@ export function* readSnapshot(chunks: Iterable<Uint8Array>): Parts<Keyspace> {
     return throwDamaged(`version ${preambleBytes[magicLength] ?? 0} is not supported`);
   }
   const loader = new Loader();
-  while (!loader.isOver) {
+  while (!loader.isFinished) {
     const header = source.take(frameHeaderBytes) ?? throwTruncated();
     const view = new DataView(header.buffer, header.byteOffset, header.byteLength);
     const payload = source.take(view.getUint32(0, true)) ?? throwTruncated();
@@ -47,14 +47,14 @@ export function* readSnapshot(chunks: Iterable<Uint8Array>): Parts<Keyspace> {
 /** Loads snapshot records into a keyspace. */
 class Loader {
   keyspace = new Keyspace();
-  isOver = false;
+  isFinished = false;
   #hasHead = false;
   #revision = 0;
   #versions = 0;
 
   read(reader: ByteReader): void {
     const tag = reader.byte();
-    if (this.isOver) return throwDamaged('there is a record after its end');
+    if (this.isFinished) return throwDamaged('there is a record after its end');
     if ((tag === recordTag.head) === this.#hasHead) {
       return throwDamaged('its header is misplaced');
     }
@@ -103,7 +103,7 @@ class Loader {
   }
 
   #finish(end: EndRecord): void {
-    this.isOver = true;
+    this.isFinished = true;
     this.keyspace.finishLoading();
     const { revision, bytes } = this.keyspace;
     if (revision !== this.#revision) return throwDamaged('its history ends too early');

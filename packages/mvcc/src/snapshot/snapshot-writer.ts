@@ -45,7 +45,7 @@ export class SnapshotWriter {
       }
       return this.#writer.length + skipped < maxBytes;
     };
-    if (!this.#walk.continue(write)) {
+    if (!this.#walk.resume(write)) {
       writeEnd(this.#writer, { versions: this.#versions, bytes: this.#bytes });
       this.finish();
     }

@@ -1,17 +1,17 @@
 // Lists all readable versions, for export to another storage format.
 import { ContentWalk } from './content-walk.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
-import { Pace } from '../keyspace/pace.js';
-import type { Parts } from '../keyspace/pace.js';
-import { sortedInParts } from '../keyspace/sorting.js';
+import { StepBudget } from '../keyspace/pace.js';
+import type { Incremental } from '../keyspace/pace.js';
+import { sortInParts } from '../keyspace/sorting.js';
 import type { Version } from '../keyspace/version.js';
 
 /** Returns the versions in write order, yielding every `versionsMax` versions. */
-export function* versionsInOrder(keyspace: Keyspace, versionsMax: number): Parts<Version[]> {
+export function* listVersions(keyspace: Keyspace, versionsMax: number): Incremental<Version[]> {
   const walk = new ContentWalk(keyspace, keyspace.revision);
   const baseVersions: Version[] = [];
   const changes: Version[] = [];
-  const budget = new Pace(versionsMax);
+  const budget = new StepBudget(versionsMax);
   const collect = (version?: Version): boolean => {
     // Changes arrive in log order, but interleaved with base versions, which must be sorted separately.
     if (version !== undefined) {
@@ -19,8 +19,8 @@ export function* versionsInOrder(keyspace: Keyspace, versionsMax: number): Parts
     }
     return !budget.step();
   };
-  while (walk.continue(collect)) yield;
-  const sorted = yield* sortedInParts(baseVersions, compareByRevision, budget);
+  while (walk.resume(collect)) yield;
+  const sorted = yield* sortInParts(baseVersions, compareByRevision, budget);
   return sorted.concat(changes);
 }
 

@@ -1,3 +1,9 @@
 // A reference model and instrumentation for tests and simulations. Servers do not use them.
-export { NaiveStore, isIn } from './naive-store.js';
+export { NaiveStore, isKeyInRange } from './naive-store.js';
 export { countVisits } from './visits.js';
+
+// Deprecated aliases for names that earlier releases exported.
+export {
+  /** @deprecated Use `isKeyInRange`. */
+  isKeyInRange as isIn,
+} from './naive-store.js';

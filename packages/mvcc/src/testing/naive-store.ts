@@ -41,7 +41,7 @@ export class NaiveStore {
   }
 
   deleteRange(request: DeleteRangeRequest, revision = this.revision + 1): DeleteRangeResponse {
-    const matches = this.at(Infinity).filter(({ key }) => isIn(request, key));
+    const matches = this.at(Infinity).filter(({ key }) => isKeyInRange(request, key));
     this.#delete(matches, revision);
     const prevKvs = request.prevKv ? matches : [];
     return { header: { revision: this.revision }, deleted: matches.length, prevKvs };
@@ -50,7 +50,9 @@ export class NaiveStore {
   range(request: RangeRequest): RangeResponse | MvccError {
     if (request.revision > this.revision) return 'futureRevision';
     if (request.revision > 0 && request.revision < this.compactRevision) return 'compacted';
-    const inRange = this.at(request.revision || Infinity).filter(({ key }) => isIn(request, key));
+    const inRange = this.at(request.revision || Infinity).filter(({ key }) =>
+      isKeyInRange(request, key),
+    );
     const fields = { header: { revision: this.revision }, count: inRange.length };
     if (request.countOnly) return { ...fields, kvs: [], more: false };
     const kvs = inRange.filter(
@@ -105,7 +107,7 @@ export class NaiveStore {
   events(options: WatchOptions, from: number, to: number, compactRevision: number): Event[] {
     const range = { ...options, key: options.key || '\0' };
     return this.changes
-      .filter((kv) => kv.modRevision >= from && kv.modRevision <= to && isIn(range, kv.key))
+      .filter((kv) => kv.modRevision >= from && kv.modRevision <= to && isKeyInRange(range, kv.key))
       .map((kv): Event => {
         const isReadable = kv.modRevision - 1 >= compactRevision;
         const isNew = kv.createRevision === kv.modRevision;
@@ -186,7 +188,7 @@ export class NaiveStore {
   }
 }
 
-export function isIn(range: { key: string; rangeEnd: string }, key: string): boolean {
+export function isKeyInRange(range: { key: string; rangeEnd: string }, key: string): boolean {
   if (range.rangeEnd === '') return key === range.key;
   return key >= range.key && (range.rangeEnd === '\0' || key < range.rangeEnd);
 }
@@ -200,7 +202,7 @@ function chooseOperations(before: readonly KeyValue[], request: TxnRequest): Req
 }
 
 function evaluateCompare(before: readonly KeyValue[], compare: Compare): boolean {
-  const matches = before.filter(({ key }) => isIn(compare, key));
+  const matches = before.filter(({ key }) => isKeyInRange(compare, key));
   const targets = ['version', 'createRevision', 'modRevision', 'value', 'lease'] as const;
   const target = targets[compare.target] ?? 'version';
   if (matches.length === 0 && target === 'value') return false;

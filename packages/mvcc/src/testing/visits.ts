@@ -10,7 +10,7 @@ import { Version } from '../keyspace/version.js';
 export function countVisits(onVisit: () => void): () => void {
   const { prototype } = Version;
   const originals = Object.getOwnPropertyDescriptors(prototype);
-  const getLive = originals.living.get as (this: Version) => Version | undefined;
+  const getLive = originals.live.get as (this: Version) => Version | undefined;
   const forgetPrevious: (this: Version) => void = Reflect.get(prototype, 'forgetPrevious');
   let last: Version | undefined;
   const visit = (version: Version): void => {
@@ -19,7 +19,7 @@ export function countVisits(onVisit: () => void): () => void {
     onVisit();
   };
   Object.defineProperty(prototype, 'live', {
-    ...originals.living,
+    ...originals.live,
     get(this: Version) {
       visit(this);
       return getLive.call(this);
@@ -34,7 +34,7 @@ export function countVisits(onVisit: () => void): () => void {
   });
   return () => {
     Object.defineProperties(prototype, {
-      living: originals.living,
+      living: originals.live,
       forgetPrevious: originals.forgetPrevious,
     });
   };

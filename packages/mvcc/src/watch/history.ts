@@ -1,9 +1,9 @@
 // Reads past events from the revision log for lagging watchers.
 import type { Keyspace } from '../keyspace/keyspace.js';
-import type { Pace, Parts } from '../keyspace/pace.js';
+import type { StepBudget, Incremental } from '../keyspace/pace.js';
 import type { Event } from '../requests/requests.js';
 import type { WatchFilter } from './watch-filter.js';
-import { eventOf, wants } from './watch-filter.js';
+import { createEvent, matchesFilter } from './watch-filter.js';
 
 export type HistoryBatch = {
   readonly events: readonly Event[];
@@ -20,8 +20,8 @@ export function* readHistory(
   filter: WatchFilter,
   fromRevision: number,
   maxBytes: number,
-  budget: Pace,
-): Parts<HistoryBatch> {
+  budget: StepBudget,
+): Incremental<HistoryBatch> {
   const events: Event[] = [];
   let work = 0;
   let revision = fromRevision;
@@ -32,8 +32,8 @@ export function* readHistory(
       return { events, nextRevision: version.modRevision };
     }
     revision = version.modRevision;
-    if (wants(filter, version)) {
-      const event = eventOf(keyspace, version, filter.prevKv);
+    if (matchesFilter(filter, version)) {
+      const event = createEvent(keyspace, version, filter.prevKv);
       events.push(event);
       work += version.bytes + (event.prevKv?.value.length ?? 0);
     } else work += bytesPerSkip;

@@ -12,7 +12,7 @@ export type WatchOptions = Pick<
 
 export type WatchFilter = {
   /** Identical for watchers with the same options. */
-  readonly name: string;
+  readonly id: string;
   readonly range: KeyRange;
   readonly isSingleKey: boolean;
   readonly puts: boolean;
@@ -20,13 +20,13 @@ export type WatchFilter = {
   readonly prevKv: boolean;
 };
 
-export function filterOf(options: WatchOptions): WatchFilter {
+export function createWatchFilter(options: WatchOptions): WatchFilter {
   // An empty key starts the watch at the smallest possible key.
   const key = options.key === '' ? '\0' : options.key;
   const { rangeEnd, filters, prevKv } = options;
   const [puts, deletions] = [!filters.includes(0), !filters.includes(1)];
   return {
-    name: `${puts} ${deletions} ${prevKv} ${key.length} ${key}${rangeEnd}`,
+    id: `${puts} ${deletions} ${prevKv} ${key.length} ${key}${rangeEnd}`,
     range: keyRange(key, rangeEnd),
     isSingleKey: rangeEnd === '',
     puts,
@@ -35,13 +35,13 @@ export function filterOf(options: WatchOptions): WatchFilter {
   };
 }
 
-export function wants(filter: WatchFilter, version: Version): boolean {
+export function matchesFilter(filter: WatchFilter, version: Version): boolean {
   return (
     (version.version === 0 ? filter.deletions : filter.puts) && isInRange(filter.range, version.key)
   );
 }
 
-export function eventOf(keyspace: Keyspace, version: Version, prevKv: boolean): Event {
+export function createEvent(keyspace: Keyspace, version: Version, prevKv: boolean): Event {
   return {
     type: version.version === 0 ? 1 : 0,
     kv: version,

@@ -10,10 +10,15 @@ import type { Keyspace } from '../keyspace/keyspace.js';
 import type { Event } from '../requests/requests.js';
 import type { Version } from '../keyspace/version.js';
 import type { WatchFilter, WatchOptions } from './watch-filter.js';
-import { eventOf, filterOf, wants } from './watch-filter.js';
+import { createEvent, createWatchFilter, matchesFilter } from './watch-filter.js';
 import { readHistory } from './history.js';
-import { Pace, finished, holdingCompaction, stepsMaxByDefault } from '../keyspace/pace.js';
-import type { Parts } from '../keyspace/pace.js';
+import {
+  StepBudget,
+  runToCompletion,
+  withCompactionHeld,
+  defaultStepsMax,
+} from '../keyspace/pace.js';
+import type { Incremental } from '../keyspace/pace.js';
 
 /** A listener must not throw or write to the store. It may pause, read and close watchers. */
 export interface WatchListener {
@@ -23,7 +28,7 @@ export interface WatchListener {
   onBehind(): void;
 }
 
-export type WatchReading =
+export type WatchReadResult =
   | {
       readonly kind: 'events';
       /** The events of any number of complete revisions. */
@@ -42,12 +47,12 @@ export interface Watcher {
   /** Stops notifying the listener until `read` has caught up. */
   pause(): void;
   /** Reads the next events from the log, doing about `maxBytes` of work. The result may have no events. */
-  read(maxBytes: number): WatchReading;
+  read(maxBytes: number): WatchReadResult;
   /**
    * Like `read`, but yields so that writes can continue, even within a large revision. Run only one
    * read at a time, and run it to completion.
    */
-  readInParts(maxBytes: number, stepsMax?: number): Generator<undefined, WatchReading>;
+  readInParts(maxBytes: number, stepsMax?: number): Generator<undefined, WatchReadResult>;
   /** Safe to call more than once. */
   close(): void;
 }
@@ -59,10 +64,10 @@ type WatcherState = {
   /** For a live watcher, the lowest revision to deliver. */
   nextRevision: number;
   /** The last revision delivered to the listener. */
-  toldRevision: number;
+  notifiedRevision: number;
 };
 
-type Group = { readonly filter: WatchFilter; readonly members: Set<WatcherState> };
+type Group = { readonly filter: WatchFilter; readonly watchers: Set<WatcherState> };
 
 export class WatchHub {
   #keyspace: Keyspace;
@@ -82,13 +87,13 @@ export class WatchHub {
   watch(options: WatchOptions, listener: WatchListener): Watcher {
     const next = this.#keyspace.revision + 1;
     const nextRevision = options.startRevision === 0 ? next : options.startRevision;
-    const filter = filterOf(options);
+    const filter = createWatchFilter(options);
     const watcher: WatcherState = {
       filter,
       listener,
       state: 'behind',
       nextRevision,
-      toldRevision: 0,
+      notifiedRevision: 0,
     };
     if (nextRevision >= next) this.#join(watcher);
     const getNextRevision = (): number => this.#nextRevisionOf(watcher);
@@ -100,15 +105,15 @@ export class WatchHub {
         return watcher.state === 'behind';
       },
       pause: () => this.#leave(watcher, 'behind'),
-      read: (maxBytes) => finished(this.#read(watcher, maxBytes, stepsMaxByDefault)),
-      readInParts: (maxBytes, stepsMax = stepsMaxByDefault) =>
+      read: (maxBytes) => runToCompletion(this.#read(watcher, maxBytes, defaultStepsMax)),
+      readInParts: (maxBytes, stepsMax = defaultStepsMax) =>
         this.#read(watcher, maxBytes, stepsMax),
       close: () => this.#leave(watcher, 'closed'),
     };
   }
 
   /** Notifies watchers of the single revision written since the last call. */
-  tell(): void {
+  notify(): void {
     const { log, revision } = this.#keyspace;
     const from = this.#notifiedPosition;
     this.#notifiedPosition = log.end;
@@ -119,10 +124,10 @@ export class WatchHub {
     const revisionEvents = new RevisionEvents(this.#keyspace, changes);
     if (isLarge) this.#markRangeWatchersLagging(revision);
     for (const [group, versions] of this.#matchGroups(changes)) {
-      const events = revisionEvents.of(versions, group.filter.prevKv);
-      for (const watcher of group.members) {
-        if (watcher.nextRevision > revision || watcher.toldRevision === revision) continue;
-        watcher.toldRevision = revision;
+      const events = revisionEvents.build(versions, group.filter.prevKv);
+      for (const watcher of group.watchers) {
+        if (watcher.nextRevision > revision || watcher.notifiedRevision === revision) continue;
+        watcher.notifiedRevision = revision;
         watcher.listener.onEvents(events, revision);
       }
     }
@@ -141,7 +146,7 @@ export class WatchHub {
 
   /** Makes range watchers read a large revision from the log, because matching it at once would take too long. */
   #markRangeWatchersLagging(revision: number): void {
-    const watchers = [...this.#rangeGroups].flatMap((group) => [...group.members]);
+    const watchers = [...this.#rangeGroups].flatMap((group) => [...group.watchers]);
     const affected = watchers.filter(({ nextRevision }) => nextRevision <= revision);
     for (const watcher of affected) this.#leave(watcher, 'behind');
     for (const watcher of affected) if (watcher.state === 'behind') watcher.listener.onBehind();
@@ -158,8 +163,8 @@ export class WatchHub {
   }
 
   /** Switches to a restored keyspace. Each watcher continues from its own next revision. */
-  adopt(keyspace: Keyspace): void {
-    const watchers = [...this.#groups.values()].flatMap((group) => [...group.members]);
+  replaceKeyspace(keyspace: Keyspace): void {
+    const watchers = [...this.#groups.values()].flatMap((group) => [...group.watchers]);
     // Leave the groups first, so that each next revision is computed from the old keyspace.
     for (const watcher of watchers) this.#leave(watcher, 'behind');
     this.#keyspace = keyspace;
@@ -171,7 +176,7 @@ export class WatchHub {
     }
   }
 
-  *#read(watcher: WatcherState, maxBytes: number, stepsMax: number): Parts<WatchReading> {
+  *#read(watcher: WatcherState, maxBytes: number, stepsMax: number): Incremental<WatchReadResult> {
     const keyspace = this.#keyspace;
     const { compactRevision } = keyspace;
     if (watcher.state !== 'behind') {
@@ -182,8 +187,8 @@ export class WatchHub {
       return { kind: 'compacted', compactRevision };
     }
     const { filter, nextRevision } = watcher;
-    const task = readHistory(keyspace, filter, nextRevision, maxBytes, new Pace(stepsMax));
-    const batch = yield* holdingCompaction(keyspace, task);
+    const task = readHistory(keyspace, filter, nextRevision, maxBytes, new StepBudget(stepsMax));
+    const batch = yield* withCompactionHeld(keyspace, task);
     if (isClosed(watcher)) return { kind: 'events', events: [], isLive: false };
     watcher.nextRevision = Math.max(watcher.nextRevision, batch.nextRevision);
     // A snapshot may have been restored during the read, adding later revisions.
@@ -196,7 +201,7 @@ export class WatchHub {
   #nextRevisionOf(watcher: WatcherState): number {
     if (watcher.state !== 'live') return watcher.nextRevision;
     const isPending =
-      this.#notifyingRevision !== 0 && watcher.toldRevision !== this.#notifyingRevision;
+      this.#notifyingRevision !== 0 && watcher.notifiedRevision !== this.#notifyingRevision;
     const next = isPending ? this.#notifyingRevision : this.#keyspace.revision + 1;
     return Math.max(watcher.nextRevision, next);
   }
@@ -215,14 +220,14 @@ export class WatchHub {
   #join(watcher: WatcherState): void {
     const { filter } = watcher;
     watcher.state = 'live';
-    let group = this.#groups.get(filter.name);
+    let group = this.#groups.get(filter.id);
     if (group === undefined) {
-      group = { filter, members: new Set() };
-      this.#groups.set(filter.name, group);
+      group = { filter, watchers: new Set() };
+      this.#groups.set(filter.id, group);
       if (filter.isSingleKey) this.#groupsForKey(filter.range.from).add(group);
       else this.#rangeGroups.add(group);
     }
-    group.members.add(watcher);
+    group.watchers.add(watcher);
   }
 
   #leave(watcher: WatcherState, state: 'behind' | 'closed'): void {
@@ -230,9 +235,9 @@ export class WatchHub {
     const { filter } = watcher;
     watcher.nextRevision = this.#nextRevisionOf(watcher);
     watcher.state = state;
-    const group = this.#groups.get(filter.name);
-    if (group?.members.delete(watcher) !== true || group.members.size > 0) return;
-    this.#groups.delete(filter.name);
+    const group = this.#groups.get(filter.id);
+    if (group?.watchers.delete(watcher) !== true || group.watchers.size > 0) return;
+    this.#groups.delete(filter.id);
     this.#rangeGroups.delete(group);
     const siblings = this.#keyGroups.get(filter.range.from);
     siblings?.delete(group);
@@ -255,7 +260,7 @@ function isClosed({ state }: WatcherState): boolean {
 }
 
 function addIfMatching(matches: Map<Group, Version[]>, group: Group, version: Version): void {
-  if (!wants(group.filter, version)) return;
+  if (!matchesFilter(group.filter, version)) return;
   const versions = matches.get(group);
   if (versions === undefined) matches.set(group, [version]);
   else versions.push(version);
@@ -272,11 +277,11 @@ class RevisionEvents {
     this.#changes = changes;
   }
 
-  of(versions: readonly Version[], prevKv: boolean): readonly Event[] {
+  build(versions: readonly Version[], prevKv: boolean): readonly Event[] {
     const matchesAll = versions.length === this.#changes.length;
     const cached = matchesAll ? this.#sharedEvents.get(prevKv) : undefined;
     if (cached !== undefined) return cached;
-    const events = versions.map((version) => eventOf(this.#keyspace, version, prevKv));
+    const events = versions.map((version) => createEvent(this.#keyspace, version, prevKv));
     if (matchesAll) this.#sharedEvents.set(prevKv, events);
     return events;
   }

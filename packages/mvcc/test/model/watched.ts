@@ -4,7 +4,7 @@ import type { Event, MvccStore, WatchOptions, Watcher } from '@corral/mvcc';
 import type { NaiveStore } from '@corral/mvcc/testing';
 import { expect } from 'vitest';
 
-export class Watched {
+export class CheckedWatcher {
   readonly #store: MvccStore;
   /** The model has the complete history. The store may lag behind it. */
   readonly #model: NaiveStore;

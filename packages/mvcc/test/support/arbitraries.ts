@@ -133,7 +133,7 @@ export const watch = fc.record({
 });
 
 /** Puts enough adjacent keys for a bulk deletion, which happens in the same transaction or a later one. */
-export const neighbours: fc.Arbitrary<TxnRequest> = fc
+export const bulkDeletableKeys: fc.Arbitrary<TxnRequest> = fc
   .record({ key, value, isDeleted: fc.boolean() })
   .map((params) => {
     const deleteAll = { requestDeleteRange: { key: '\0', rangeEnd: '\0', prevKv: false } };

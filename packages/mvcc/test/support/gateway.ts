@@ -8,7 +8,7 @@ import { poll, systemClock } from '@corral/kit';
 import { freePorts } from '@corral/kit/testing';
 import { onTestFinished } from 'vitest';
 
-export const etcd = '/usr/bin/etcd';
+export const etcdPath = '/usr/bin/etcd';
 
 /** Starts etcd with an empty data directory and returns the URL of its gateway. */
 export async function startEtcd(): Promise<string> {
@@ -17,14 +17,14 @@ export async function startEtcd(): Promise<string> {
   const args = ['--data-dir', dir, '--initial-cluster', `default=${peerUrl}`];
   args.push('--listen-client-urls', clientUrl!, '--advertise-client-urls', clientUrl!);
   args.push('--listen-peer-urls', peerUrl!, '--initial-advertise-peer-urls', peerUrl!);
-  const child = spawn(etcd, args, { stdio: 'ignore', env: {} });
+  const child = spawn(etcdPath, args, { stdio: 'ignore', env: {} });
   onTestFinished(async () => {
     const exited = child.exitCode === null ? once(child, 'exit') : undefined;
     child.kill('SIGKILL');
     await exited;
     rmSync(dir, { recursive: true, force: true, maxRetries: 3 });
   });
-  await poll(() => ask(`${clientUrl}/v3`, 'kv/range', { key: 'YQ==' }).catch(() => undefined), {
+  await poll(() => post(`${clientUrl}/v3`, 'kv/range', { key: 'YQ==' }).catch(() => undefined), {
     clock: systemClock,
     what: 'etcd to respond',
     timeoutMs: 40_000,
@@ -34,7 +34,7 @@ export async function startEtcd(): Promise<string> {
 }
 
 /** Returns the response without server-specific fields, or the error message. */
-export async function ask(url: string, path: string, request: unknown): Promise<unknown> {
+export async function post(url: string, path: string, request: unknown): Promise<unknown> {
   const response = await fetch(`${url}/${path}`, { method: 'POST', body: JSON.stringify(request) });
   const json = (await response.json()) as { error?: string };
   return response.ok ? stripServerFields(json) : (json.error ?? `status ${response.status}`);
@@ -47,7 +47,7 @@ export async function ask(url: string, path: string, request: unknown): Promise<
 export const requestJson = (request: object): unknown => toWire(request, Number);
 
 /** Converts one of the store's responses to the form that the gateway would return. */
-export const answerJson = (response: object): unknown =>
+export const responseJson = (response: object): unknown =>
   stripServerFields(toWire(response, String));
 
 function toWire(value: unknown, encodeInteger: (number: number) => unknown): unknown {

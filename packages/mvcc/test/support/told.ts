@@ -17,7 +17,7 @@ export function watch(store: MvccStore, options: Partial<WatchOptions>): Recorde
     {
       onEvents: (events, revision) => {
         batches.push(events);
-        lines.push(`${revision}: ${textOf(events)}`);
+        lines.push(`${revision}: ${formatEvents(events)}`);
       },
       onBehind: () => lines.push('behind'),
     },
@@ -25,7 +25,7 @@ export function watch(store: MvccStore, options: Partial<WatchOptions>): Recorde
   return { watcher, batches, lines };
 }
 
-export function textOf(events: readonly Event[]): string {
+export function formatEvents(events: readonly Event[]): string {
   return events
     .map(({ type, kv }) => (type === 1 ? `delete ${kv.key}` : `put ${kv.key}=${kv.value}`))
     .join(', ');

@@ -2,18 +2,18 @@
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
 import { onTestFinished } from 'vitest';
-import { until } from './world.js';
+import { waitUntil } from './world.js';
 
-export class Client {
+export class RawClient {
   readonly socket: Socket;
   text = '';
-  isOver = false;
+  isClosed = false;
 
   constructor(url: string) {
     this.socket = connect(Number(new URL(url).port), '127.0.0.1');
     this.socket.on('data', (chunk: Buffer) => (this.text += chunk.toString('latin1')));
     this.socket.on('error', () => undefined);
-    this.socket.on('close', () => (this.isOver = true));
+    this.socket.on('close', () => (this.isClosed = true));
     onTestFinished(() => void this.socket.destroy());
   }
 
@@ -24,8 +24,8 @@ export class Client {
   }
 
   /** Waits until the received text matches `pattern`, then returns that text and clears it. */
-  async heard(pattern: string | RegExp): Promise<string> {
-    await until(() =>
+  async readUntil(pattern: string | RegExp): Promise<string> {
+    await waitUntil(() =>
       typeof pattern === 'string' ? this.text.includes(pattern) : pattern.test(this.text),
     );
     const { text } = this;

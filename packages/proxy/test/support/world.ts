@@ -23,10 +23,10 @@ export type RecordedRequest = {
 };
 export type FakeServer = {
   readonly url: string;
-  readonly seen: RecordedRequest[];
+  readonly requests: RecordedRequest[];
   /** The connections that are currently open. */
   readonly sockets: ReadonlySet<Socket>;
-  accepted(): number;
+  acceptedCount(): number;
   stop(): Promise<void>;
 };
 type MemberBehavior = (response: ServerResponse, request: RecordedRequest) => void;
@@ -80,24 +80,24 @@ async function startFakeServer(
   const address = server.address() as AddressInfo;
   return {
     url: `http://127.0.0.1:${address.port}`,
-    seen: requests,
+    requests,
     sockets,
-    accepted: () => accepted,
+    acceptedCount: () => accepted,
     stop,
   };
 }
 
-export async function collect(stream: IncomingMessage): Promise<Buffer> {
+export async function readAll(stream: IncomingMessage): Promise<Buffer> {
   const chunks: Buffer[] = [];
   for await (const chunk of stream) chunks.push(chunk as Buffer);
   return Buffer.concat(chunks);
 }
 
 /** Starts a fake member that reads each request completely, then calls `behavior`. */
-export function member(behavior: MemberBehavior, port = 0): Promise<FakeServer> {
+export function startMember(behavior: MemberBehavior, port = 0): Promise<FakeServer> {
   const requests: RecordedRequest[] = [];
   const server = createServer({ keepAliveTimeout: 0 }, (request, response) => {
-    void collect(request).then(
+    void readAll(request).then(
       (body) => {
         const { method = '', url = '', headers, rawHeaders } = request;
         const recorded = { method, url, headers, rawHeaders, body };
@@ -111,34 +111,34 @@ export function member(behavior: MemberBehavior, port = 0): Promise<FakeServer> 
 }
 
 /** Starts a fake member that responds with its name. */
-export const named = (name: string, port = 0): Promise<FakeServer> =>
-  member((response) => response.end(name), port);
+export const startNamedMember = (name: string, port = 0): Promise<FakeServer> =>
+  startMember((response) => response.end(name), port);
 
 /** Starts a fake member that gets raw sockets instead of HTTP requests. */
-export const rawMember = (
+export const startRawMember = (
   onConnection: (socket: Socket) => void,
   { port = 0, probed: respondToProbe = probeNotFound } = {},
 ): Promise<FakeServer> => startFakeServer(onConnection, [], port, respondToProbe);
 
 /** Starts a fake peer port that reports `members()` as its cluster. */
-export async function peer(
+export async function startPeer(
   members: () => readonly unknown[],
   clusterId: () => string = () => 'b5dcd11575fe1d3d',
 ): Promise<FakeServer> {
-  return member((response) => {
+  return startMember((response) => {
     response.setHeader('X-Etcd-Cluster-Id', clusterId());
     response.end(JSON.stringify(members()));
   });
 }
 
-export const asMember = (url: string, peerUrl = 'http://127.0.0.1:1'): unknown => ({
+export const toMemberInfo = (url: string, peerUrl = 'http://127.0.0.1:1'): unknown => ({
   id: 7,
   peerURLs: [peerUrl],
   name: 'n',
   clientURLs: [url],
 });
 
-export function tempDir(): string {
+export function makeTestDir(): string {
   const dir = mkdtempSync(join(tmpdir(), 'corral-proxy-'));
   onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
   return dir;
@@ -150,12 +150,12 @@ export type ProxyFixture = {
   readonly log: RecordingLog;
 };
 
-export async function proxyWith(options: Partial<ProxyOptions>): Promise<ProxyFixture> {
+export async function startTestProxy(options: Partial<ProxyOptions>): Promise<ProxyFixture> {
   const log = new RecordingLog();
   const proxy = await startProxy({
     mode: 'readwrite',
     listenClientUrls: ['http://127.0.0.1:0'],
-    dataDir: tempDir(),
+    dataDir: makeTestDir(),
     peerUrls: [],
     failureWaitMs: 5_000,
     refreshIntervalMs: 30_000,
@@ -174,12 +174,12 @@ export async function proxyWith(options: Partial<ProxyOptions>): Promise<ProxyFi
 }
 
 /** Starts a proxy that forwards to these client URLs. */
-export async function proxyTo(
+export async function startProxyFor(
   urls: readonly string[],
   options: Partial<ProxyOptions> = {},
 ): Promise<ProxyFixture> {
-  const peerServer = await peer(() => urls.map((url) => asMember(url, peerServer.url)));
-  return proxyWith({ peerUrls: [peerServer.url], ...options });
+  const peerServer = await startPeer(() => urls.map((url) => toMemberInfo(url, peerServer.url)));
+  return startTestProxy({ peerUrls: [peerServer.url], ...options });
 }
 
 export type HttpResult = {
@@ -190,33 +190,33 @@ export type HttpResult = {
 };
 
 /** Sends a request on a new connection, and resolves as soon as the response head arrives. */
-export function open(
+export function openRequest(
   url: string,
   path: string,
   options: { method?: string; headers?: Record<string, string>; body?: string | Buffer } = {},
-): Promise<{ readonly response: IncomingMessage; readonly leave: () => void }> {
+): Promise<{ readonly response: IncomingMessage; readonly disconnect: () => void }> {
   return new Promise((resolve, reject) => {
     const { method = 'GET', headers = {}, body } = options;
     const request = httpRequest(`${url}${path}`, { method, headers, agent: false });
     request.on('response', (response) => {
-      resolve({ response, leave: () => void request.destroy() });
+      resolve({ response, disconnect: () => void request.destroy() });
     });
     request.on('error', reject);
     request.end(body);
   });
 }
 
-export async function ask(
+export async function sendRequest(
   url: string,
   path: string,
-  options: Parameters<typeof open>[2] = {},
+  options: Parameters<typeof openRequest>[2] = {},
 ): Promise<HttpResult> {
-  const { response } = await open(url, path, options);
+  const { response } = await openRequest(url, path, options);
   const { statusCode = 0, headers, rawHeaders } = response;
-  const text = (await collect(response)).toString('utf8');
+  const text = (await readAll(response)).toString('utf8');
   return { status: statusCode, headers, rawHeaders, text };
 }
 
-export async function until(condition: () => boolean): Promise<void> {
+export async function waitUntil(condition: () => boolean): Promise<void> {
   while (!condition()) await systemClock.sleep(2);
 }

@@ -1,13 +1,13 @@
 // A min-heap of events in virtual time. Events with the same time are returned in insertion order.
 
-export type Timed = {
+export type TimedEvent = {
   /** The virtual time at which the event is due. */
   at: number;
   /** Insertion order, assigned by `EventHeap.add`. */
   order: number;
 };
 
-export class EventHeap<Event extends Timed> {
+export class EventHeap<Event extends TimedEvent> {
   readonly #events: Event[] = [];
   #order = 0;
 
@@ -57,6 +57,6 @@ export class EventHeap<Event extends Timed> {
   }
 }
 
-function isBefore(a: Timed, b: Timed): boolean {
+function isBefore(a: TimedEvent, b: TimedEvent): boolean {
   return a.at < b.at || (a.at === b.at && a.order < b.order);
 }

@@ -1,7 +1,7 @@
 // A running 32-bit hash, used for the trace of a simulation run and for log prefixes.
 import type { Entry } from '../messages.js';
 
-export function mix(hash: number, value: number): number {
+export function mixHash(hash: number, value: number): number {
   let mixed = Math.imul(hash ^ (value + 0x7f4a7c15), 0x9e3779b1);
   mixed ^= mixed >>> 15;
   mixed = Math.imul(mixed, 0x85ebca77);
@@ -9,21 +9,21 @@ export function mix(hash: number, value: number): number {
 }
 
 /** Returns the hash of the log up to the given entry, from the hash of the entries before it. */
-export function extend(prefixHash: number, { index, term, data, change }: Entry): number {
-  const hash = mixBytes(mix(mix(prefixHash, index), term), data);
+export function extendLogHash(prefixHash: number, { index, term, data, change }: Entry): number {
+  const hash = mixBytes(mixHash(mixHash(prefixHash, index), term), data);
   if (change === undefined) return hash;
   return mixBytes(mixText(mixText(hash, change.kind), change.node), change.context);
 }
 
 function mixBytes(hash: number, bytes: Uint8Array): number {
-  let mixed = mix(hash, bytes.length);
+  let mixed = mixHash(hash, bytes.length);
   // FNV-1a. One step per byte is enough, because `mixHash` mixes each entry thoroughly.
   for (const byte of bytes) mixed = Math.imul(mixed ^ byte, 0x01000193);
   return mixed >>> 0;
 }
 
 function mixText(hash: number, text: string): number {
-  let mixed = mix(hash, text.length);
-  for (let i = 0; i < text.length; i += 1) mixed = mix(mixed, text.charCodeAt(i));
+  let mixed = mixHash(hash, text.length);
+  for (let i = 0; i < text.length; i += 1) mixed = mixHash(mixed, text.charCodeAt(i));
   return mixed;
 }

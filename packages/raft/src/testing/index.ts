@@ -1,7 +1,25 @@
 // Utilities shared by all Raft simulations, regardless of the host.
-export { RaftJudge } from './judge.js';
-export type { DurableLog, View } from './judge.js';
+export { RaftChecker } from './judge.js';
+export type { DurableLog, MemberView } from './judge.js';
 export { Verdicts, Violation } from './verdicts.js';
-export { extend, mix } from './hash.js';
+export { extendLogHash, mixHash } from './hash.js';
 export { EventHeap } from './event-heap.js';
-export type { Timed } from './event-heap.js';
+export type { TimedEvent } from './event-heap.js';
+
+// Deprecated aliases for names that earlier releases exported.
+export {
+  /** @deprecated Use `RaftChecker`. */
+  RaftChecker as RaftJudge,
+  /** @deprecated Use `MemberView`. */
+  type MemberView as View,
+} from './judge.js';
+export {
+  /** @deprecated Use `extendLogHash`. */
+  extendLogHash as extend,
+  /** @deprecated Use `mixHash`. */
+  mixHash as mix,
+} from './hash.js';
+export type {
+  /** @deprecated Use `TimedEvent`. */
+  TimedEvent as Timed,
+} from './event-heap.js';

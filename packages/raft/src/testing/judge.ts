@@ -4,8 +4,8 @@
 import type { AppendReply, Entry, HardState, Message, NodeId, Recovered } from '../messages.js';
 import type { RaftNode } from '../node.js';
 import type { Ready } from '../ready.js';
-import { extend } from './hash.js';
-import { MembersJudge, membersText } from './members-judge.js';
+import { extendLogHash } from './hash.js';
+import { MembershipTracker, formatMembers } from './members-judge.js';
 import type { Verdicts } from './verdicts.js';
 
 /** What a member's disk is known to contain. The member's messages are checked against it. */
@@ -17,7 +17,7 @@ export type DurableLog = {
 };
 
 /** The checker's record of one member since its last restart. */
-export type View = {
+export type MemberView = {
   readonly id: NodeId;
   readonly durable: DurableLog;
   /** Hash of the log prefix up to each index, for the entries that Readys have returned so far. */
@@ -44,7 +44,7 @@ type LeaderLog = { readonly chain: number[]; lastIndex: number };
 
 type CommittedEntry = { readonly chain: number; readonly term: number };
 
-export class RaftJudge {
+export class RaftChecker {
   readonly committed: CommittedEntry[] = [{ chain: 0, term: 0 }];
   readonly #verdicts: Verdicts;
   readonly #preVote: boolean;
@@ -56,7 +56,7 @@ export class RaftJudge {
   readonly #votes = new Map<string, NodeId>();
   /** The members that granted a pre-vote, keyed by candidate and term. */
   readonly #preVoteGrants = new Map<string, Set<NodeId>>();
-  readonly #members = new MembersJudge();
+  readonly #members = new MembershipTracker();
   /** The disks of all members, including stopped ones. */
   readonly #disks = new Map<NodeId, DurableLog>();
   #lastChangeIndex = 0;
@@ -71,30 +71,30 @@ export class RaftJudge {
   booted(entries: readonly Entry[]): void {
     let chain = 0;
     for (const entry of entries) {
-      chain = extend(chain, entry);
-      this.#members.saw({ index: entry.index, chain }, entry);
-      this.#members.committed({ index: entry.index, chain });
+      chain = extendLogHash(chain, entry);
+      this.#members.recordPrefix({ index: entry.index, chain }, entry);
+      this.#members.recordCommit({ index: entry.index, chain });
       this.committed.push({ chain, term: entry.term });
       this.#prefixes.set(entryKey(entry.index, entry.term), chain);
     }
   }
 
   /** Registers a member that has started, and checks the state that it recovered from disk. */
-  started(id: NodeId, durable: DurableLog, recovered: Recovered): View {
+  started(id: NodeId, durable: DurableLog, recovered: Recovered): MemberView {
     this.#disks.set(id, durable);
     return this.wouldStart(id, durable, recovered);
   }
 
   /** Checks the state that a member would recover from a copy of its disk, without registering that disk. */
-  wouldStart(id: NodeId, durable: DurableLog, recovered: Recovered): View {
+  wouldStart(id: NodeId, durable: DurableLog, recovered: Recovered): MemberView {
     const { hardState, snapshot, entries } = recovered;
     const base = (entries[0]?.index ?? (snapshot?.index ?? 0) + 1) - 1;
     const chain: number[] = [];
     chain[base] = this.committed[base]?.chain ?? 0;
     for (const entry of entries) {
       const { index } = entry;
-      chain[index] = extend(chain[index - 1] ?? 0, entry);
-      this.#members.saw({ index, chain: chain[index] }, entry);
+      chain[index] = extendLogHash(chain[index - 1] ?? 0, entry);
+      this.#members.recordPrefix({ index, chain: chain[index] }, entry);
     }
     if (snapshot !== undefined) chain[snapshot.index] = this.committed[snapshot.index]?.chain ?? 0;
     const last = entries.at(-1);
@@ -123,7 +123,7 @@ export class RaftJudge {
   }
 
   /** Checks a member's role, term and commit index. Call it after each of the member's events. */
-  looked(view: View, core: RaftNode): void {
+  looked(view: MemberView, core: RaftNode): void {
     const { id } = view;
     const { term, commit, role } = core;
     if (term !== view.term) {
@@ -153,7 +153,7 @@ export class RaftJudge {
   }
 
   /** Checks the log entries and the commit index of a Ready. */
-  readied(view: View, core: RaftNode, ready: Ready): void {
+  readied(view: MemberView, core: RaftNode, ready: Ready): void {
     this.looked(view, core);
     if (ready.snapshot !== undefined) this.#checkSnapshot(view, ready.snapshot.index);
     for (const entry of ready.entries) this.#checkAppended(view, core, entry);
@@ -170,7 +170,7 @@ export class RaftJudge {
   }
 
   /** Checks that everything an outgoing message promises is already durable. */
-  sent(view: View, message: Message): void {
+  sent(view: MemberView, message: Message): void {
     const { id, durable } = view;
     const { hardState } = durable;
     const { term } = message;
@@ -224,7 +224,7 @@ export class RaftJudge {
    * The leader relies on an acknowledged prefix having the same contents as its own log, not just
    * the same length.
    */
-  #checkAcknowledgement(view: View, { index, term }: AppendReply): void {
+  #checkAcknowledgement(view: MemberView, { index, term }: AppendReply): void {
     const log = this.#leaderLogs.get(term);
     if (log === undefined) return;
     // Entries replaced by a snapshot were committed, so fall back to the committed hash.
@@ -259,7 +259,7 @@ export class RaftJudge {
     );
   }
 
-  #checkApplied(view: View, { index, term }: Entry): void {
+  #checkApplied(view: MemberView, { index, term }: Entry): void {
     const { id, durable } = view;
     this.#expect(
       index === view.applied + 1,
@@ -274,7 +274,7 @@ export class RaftJudge {
     view.applied = index;
   }
 
-  #checkSnapshot(view: View, index: number): void {
+  #checkSnapshot(view: MemberView, index: number): void {
     const { id } = view;
     const committed = this.committed[index];
     const isCommitted = committed !== undefined;
@@ -290,7 +290,7 @@ export class RaftJudge {
     view.changes = [];
   }
 
-  #checkAppended(view: View, core: RaftNode, entry: Entry): void {
+  #checkAppended(view: MemberView, core: RaftNode, entry: Entry): void {
     const { id, chain } = view;
     const { index, term } = entry;
     if (index <= view.lastIndex) {
@@ -304,9 +304,9 @@ export class RaftJudge {
     }
     const previousHash = index === 1 ? 0 : chain[index - 1];
     this.#expect(previousHash !== undefined, 'logs have no gaps', () => `${id} appends ${index}`);
-    const hash = extend(previousHash ?? 0, entry);
+    const hash = extendLogHash(previousHash ?? 0, entry);
     chain[index] = hash;
-    this.#members.saw({ index, chain: hash }, entry);
+    this.#members.recordPrefix({ index, chain: hash }, entry);
     view.terms[index] = term;
     view.lastIndex = index;
     const leaderLog = view.leads === undefined ? undefined : this.#leaderLogs.get(view.leads);
@@ -327,7 +327,7 @@ export class RaftJudge {
   }
 
   /** Leader completeness: a leader has every entry that was committed in an earlier term. */
-  #checkCompleteness(view: View, election: NonNullable<View['crowned']>): void {
+  #checkCompleteness(view: MemberView, election: NonNullable<MemberView['crowned']>): void {
     view.crowned = undefined;
     let index = election.committed;
     while (index > 0 && (this.committed[index]?.term ?? 0) >= election.term) index -= 1;
@@ -341,7 +341,7 @@ export class RaftJudge {
     this.#expect(matches, invariant, () => `${view.id} leads with another entry at ${index}`);
   }
 
-  #checkCommit(view: View, core: RaftNode): void {
+  #checkCommit(view: MemberView, core: RaftNode): void {
     const { id, chain } = view;
     const { commit, term } = core;
     const isFirstToCommit = commit >= this.committed.length;
@@ -349,7 +349,7 @@ export class RaftJudge {
       const hash = chain[index];
       this.#expect(hash !== undefined, 'what is committed is held', () => `${id} lacks ${index}`);
       this.committed.push({ chain: hash ?? 0, term });
-      this.#members.committed({ index, chain: hash ?? 0 });
+      this.#members.recordCommit({ index, chain: hash ?? 0 });
       this.#verdicts.count('committed entries');
     }
     if (isFirstToCommit) this.#checkQuorum(view, commit);
@@ -359,8 +359,8 @@ export class RaftJudge {
     const last = view.changes.findLast((index) => index <= commit);
     if (last === undefined) return;
     view.changes = view.changes.filter((index) => index > commit);
-    const members = membersText(core);
-    const expectedMembers = membersText(this.#members.at(commit));
+    const members = formatMembers(core);
+    const expectedMembers = formatMembers(this.#members.at(commit));
     const membersAgree = expectedMembers === members;
     this.#expect(
       membersAgree,
@@ -374,7 +374,7 @@ export class RaftJudge {
   }
 
   /** The first member to commit an entry must have a quorum in one of the voter sets that it knew up to then. */
-  #checkQuorum({ id, chain, commit: previousCommit }: View, index: number): void {
+  #checkQuorum({ id, chain, commit: previousCommit }: MemberView, index: number): void {
     const term = this.#members.termOf({ index, chain: chain[index] ?? 0 }) ?? 0;
     const hasEntry = (voter: NodeId): boolean =>
       this.#disks.get(voter)?.holds(index, term) === true;

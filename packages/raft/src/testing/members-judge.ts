@@ -8,7 +8,7 @@ type Members = { readonly voters: readonly NodeId[]; readonly learners: readonly
 /** A log prefix, identified by its last index and its hash. */
 type Prefix = { readonly index: number; readonly chain: number };
 
-export class MembersJudge {
+export class MembershipTracker {
   /** The last entry of each prefix. */
   readonly #lastEntries = new Map<
     number,
@@ -20,12 +20,12 @@ export class MembersJudge {
   ];
 
   /** Records that some member's log has this prefix. */
-  saw(prefix: Prefix, { term, change }: Entry): void {
+  recordPrefix(prefix: Prefix, { term, change }: Entry): void {
     this.#lastEntries.set(prefixKey(prefix), { term, change });
   }
 
   /** Records that the next entry, the last one of `prefix`, is committed. */
-  committed(prefix: Prefix): void {
+  recordCommit(prefix: Prefix): void {
     const change = this.#lastEntries.get(prefixKey(prefix))?.change;
     if (change === undefined) return;
     this.#committed.push({ from: prefix.index, ...applyChange(this.at(prefix.index), change) });
@@ -51,7 +51,7 @@ export class MembersJudge {
 }
 
 /** Formats a membership canonically, so that equal memberships give equal strings. */
-export function membersText({
+export function formatMembers({
   voters,
   learners,
 }: {

@@ -1,22 +1,22 @@
 // The arguments of a scenario command: positional arguments and key=value options.
 
 export class Args {
-  readonly words: readonly string[];
+  readonly positionals: readonly string[];
   readonly #options: ReadonlyMap<string, string>;
 
   constructor(args: readonly string[]) {
-    this.words = args.filter((arg) => !arg.includes('='));
+    this.positionals = args.filter((arg) => !arg.includes('='));
     this.#options = new Map(args.filter((arg) => arg.includes('=')).map((arg) => splitOption(arg)));
   }
 
-  word(position: number): string {
-    const arg = this.words[position];
+  positional(position: number): string {
+    const arg = this.positionals[position];
     if (arg === undefined) throw new Error(`word ${position + 1} is missing`);
     return arg;
   }
 
   number(position: number): number {
-    return parseNumber(this.word(position));
+    return parseNumber(this.positional(position));
   }
 
   option(name: string): string | undefined {

@@ -1,27 +1,27 @@
 // The commands of the scenario language. Each one appends lines to the scenario's output.
 import { defaultConfig } from '../../src/index.js';
 import type { Args } from './args.js';
-import type { Story } from './story.js';
+import type { Scenario } from './story.js';
 
 const changeKinds = ['add', 'remove', 'update', 'addLearner'] as const;
 
 export const commands = {
   /** `campaign n1` starts an election immediately. */
   campaign(scenario, args) {
-    const id = args.word(0);
+    const id = args.positional(0);
     scenario.core(id).campaign();
-    scenario.pump(id);
+    scenario.processReadys(id);
   },
 
   /** `change n1 add n4` proposes a membership change to n1. */
   change(scenario, args) {
-    const id = args.word(0);
-    const kind = changeKinds.find((candidate) => candidate === args.word(1));
+    const id = args.positional(0);
+    const kind = changeKinds.find((candidate) => candidate === args.positional(1));
     if (kind === undefined) throw new Error(`a change is one of ${changeKinds.join(', ')}`);
     const context = new Uint8Array(0);
-    const result = scenario.core(id).proposeMembership({ kind, node: args.word(2), context });
-    scenario.say(result.ok ? `the change is ${result.index}/${result.term}` : result.reason);
-    scenario.pump(id);
+    const result = scenario.core(id).proposeMembership({ kind, node: args.positional(2), context });
+    scenario.print(result.ok ? `the change is ${result.index}/${result.term}` : result.reason);
+    scenario.processReadys(id);
   },
 
   /**
@@ -47,17 +47,17 @@ export const commands = {
   /** `compact n1 5 [keep=4]` gives n1 a durable snapshot at index 5 and discards the entries before `keep`. */
   compact(scenario, args) {
     const index = args.number(1);
-    scenario.compact(args.word(0), index, args.numberOption('keep') ?? index + 1);
+    scenario.compact(args.positional(0), index, args.numberOption('keep') ?? index + 1);
   },
 
   /** `crash n1` kills n1. Its unsaved writes and incoming messages are lost. */
   crash(scenario, args) {
-    scenario.crash(args.word(0));
+    scenario.crash(args.positional(0));
   },
 
   /** `cut n1 n2 n3` drops all messages between n1 and the other named members until `heal`. */
   cut(scenario, args) {
-    const [id, ...others] = args.words;
+    const [id, ...others] = args.positionals;
     for (const other of others) scenario.cut(id!, other);
   },
 
@@ -66,7 +66,7 @@ export const commands = {
    * `last`. With `keep`, a copy stays in flight.
    */
   deliver(scenario, args) {
-    const [from, to, ...flags] = args.words;
+    const [from, to, ...flags] = args.positionals;
     const matching = scenario.queue.filter((message) => message.from === from && message.to === to);
     const message = flags.includes('last') ? matching.at(-1) : matching[0];
     if (message === undefined) throw new Error(`no message in flight from ${from} to ${to}`);
@@ -76,14 +76,14 @@ export const commands = {
 
   /** `disk n1 hold` delays all saves of n1, and `disk n1 release` completes them. */
   disk(scenario, args) {
-    const id = args.word(0);
-    if (args.word(1) === 'hold') scenario.hold(id);
-    else scenario.release(id);
+    const id = args.positional(0);
+    if (args.positional(1) === 'hold') scenario.holdDisk(id);
+    else scenario.releaseDisk(id);
   },
 
   /** `drop [n1 n2]` drops all messages in flight, or only those from n1 to n2. */
   drop(scenario, args) {
-    const [from, to] = args.words;
+    const [from, to] = args.positionals;
     scenario.queue = scenario.queue.filter(
       (message) => from !== undefined && (message.from !== from || message.to !== to),
     );
@@ -91,101 +91,101 @@ export const commands = {
 
   /** `heal` restores all links. */
   heal(scenario, args) {
-    if (args.words.length > 0) throw new Error('heal takes no arguments');
-    scenario.join();
+    if (args.positionals.length > 0) throw new Error('heal takes no arguments');
+    scenario.heal();
   },
 
   /** `join n4` starts a new member with an empty disk. */
   join(scenario, args) {
-    scenario.add(args.word(0), [], []);
+    scenario.add(args.positional(0), [], []);
   },
 
   /** `log [n1 ...]` prints the durable log of each member. */
   log(scenario, args) {
-    for (const id of args.words.length > 0 ? args.words : scenario.ids) {
-      scenario.say(`${id} ${scenario.showLog(id)}`);
+    for (const id of args.positionals.length > 0 ? args.positionals : scenario.ids) {
+      scenario.print(`${id} ${scenario.formatLog(id)}`);
     }
   },
 
   /** `lost n2 n1` reports to n2 that the process of its leader n1 is gone. */
   lost(scenario, args) {
-    const id = args.word(0);
-    scenario.core(id).leaderLost(args.word(1));
-    scenario.pump(id);
+    const id = args.positional(0);
+    scenario.core(id).leaderLost(args.positional(1));
+    scenario.processReadys(id);
   },
 
   /** `propose n1 x y` proposes commands to n1, all before its next Ready. */
   propose(scenario, args) {
-    const [id, ...commands] = args.words;
+    const [id, ...commands] = args.positionals;
     for (const command of commands) {
       const data = Uint8Array.from(command, (char) => char.charCodeAt(0));
       const result = scenario.core(id!).propose(data);
-      scenario.say(result.ok ? `${command} is ${result.index}/${result.term}` : result.reason);
+      scenario.print(result.ok ? `${command} is ${result.index}/${result.term}` : result.reason);
     }
-    scenario.pump(id!);
+    scenario.processReadys(id!);
   },
 
   /** `read n1 7` requests a linearizable read with ID 7 from n1. */
   read(scenario, args) {
-    const id = args.word(0);
+    const id = args.positional(0);
     const result = scenario.core(id).requestRead(args.number(1));
-    if (!result.ok) scenario.say(result.reason);
-    scenario.pump(id);
+    if (!result.ok) scenario.print(result.reason);
+    scenario.processReadys(id);
   },
 
   /** `restart n1` starts n1 from the state on its disk. */
   restart(scenario, args) {
-    scenario.start(args.word(0));
+    scenario.start(args.positional(0));
   },
 
   /** `run` delivers messages until none are in flight. `run quietly` also suppresses the output. */
   run(scenario, args) {
     const lineCount = scenario.lines.length;
     scenario.run();
-    if (args.words[0] === 'quietly') scenario.lines.length = lineCount;
+    if (args.positionals[0] === 'quietly') scenario.lines.length = lineCount;
   },
 
   /** `status [n1 ...]` prints each member's role and indexes, and a leader's progress for each follower. */
   status(scenario, args) {
-    for (const id of args.words.length > 0 ? args.words : scenario.ids) {
+    for (const id of args.positionals.length > 0 ? args.positionals : scenario.ids) {
       const status = scenario.core(id).status();
       const { role, term, leader, commit, applied, voters, learners, progress } = status;
       const learnerText = learners.length === 0 ? '' : ` learners ${learners.join(' ')}`;
       const summary = `commit ${commit} applied ${applied} voters ${voters.join(' ')}${learnerText}`;
-      scenario.say(`${id} ${role} term ${term} leader ${leader ?? '-'} ${summary}`);
+      scenario.print(`${id} ${role} term ${term} leader ${leader ?? '-'} ${summary}`);
       for (const [other, { state, match, next, inflight }] of progress) {
-        scenario.say(`  ${other} ${state} match ${match} next ${next} inflight ${inflight}`);
+        scenario.print(`  ${other} ${state} match ${match} next ${next} inflight ${inflight}`);
       }
     }
   },
 
   /** `tick n1 10` advances the clock of one member. */
   tick(scenario, args) {
-    const id = args.word(0);
-    const count = args.words.length > 1 ? args.number(1) : 1;
+    const id = args.positional(0);
+    const count = args.positionals.length > 1 ? args.number(1) : 1;
     for (let i = 0; i < count; i += 1) {
       scenario.core(id).tick();
-      scenario.pump(id);
+      scenario.processReadys(id);
     }
   },
 
   /** `transfer n1 n2` transfers leadership from n1 to n2. */
   transfer(scenario, args) {
-    const id = args.word(0);
-    const result = scenario.core(id).transferLeadership(args.word(1));
-    if (!result.ok) scenario.say(result.reason);
-    scenario.pump(id);
+    const id = args.positional(0);
+    const result = scenario.core(id).transferLeadership(args.positional(1));
+    if (!result.ok) scenario.print(result.reason);
+    scenario.processReadys(id);
   },
 
   /** `unreachable n1 n2` reports to n1 that its connection to n2 was lost. */
   unreachable(scenario, args) {
-    const id = args.word(0);
-    scenario.core(id).reportUnreachable(args.word(1));
-    scenario.pump(id);
+    const id = args.positional(0);
+    scenario.core(id).reportUnreachable(args.positional(1));
+    scenario.processReadys(id);
   },
 
   /** `wake n1` fires the wake-up timer that n1 requested. */
   wake(scenario, args) {
-    scenario.wake(args.word(0));
+    scenario.wake(args.positional(0));
   },
-} satisfies Readonly<Record<string, (scenario: Story, args: Args) => void>>;
+} satisfies Readonly<Record<string, (scenario: Scenario, args: Args) => void>>;

@@ -2,13 +2,13 @@
 // starts a comment.
 import { Args } from './args.js';
 import { commands } from './commands.js';
-import { Story } from './story.js';
+import { Scenario } from './story.js';
 
 const divider = '----';
 
 /** Runs the script and returns it with the recorded output replaced by the actual output. */
-export function tell(text: string): string {
-  const scenario = new Story();
+export function runScript(text: string): string {
+  const scenario = new Scenario();
   const output: string[] = [];
   let inOutput = false;
   for (const line of text.trimEnd().split('\n')) {
@@ -26,7 +26,7 @@ export function tell(text: string): string {
   return `${output.join('\n')}\n`;
 }
 
-function runCommand(scenario: Story, line: string): void {
+function runCommand(scenario: Scenario, line: string): void {
   const [name = '', ...args] = line.split(' ');
   const command = Object.entries(commands).find(([commandName]) => commandName === name)?.[1];
   if (command === undefined) throw new Error(`unknown command ${name}`);

@@ -1,14 +1,14 @@
 // Formats scenario output. An entry is written as index/term, and a message as "from > to: body".
 import type { Entry, Message, Ready } from '../../src/index.js';
 
-export function showEntry({ index, term, kind, data, change }: Entry): string {
+export function formatEntry({ index, term, kind, data, change }: Entry): string {
   const position = `${index}/${term}`;
   if (change !== undefined) return `${position}(${change.kind} ${change.node})`;
   if (kind === 'empty') return `${position}()`;
   return data.length === 0 ? position : `${position}"${String.fromCharCode(...data)}"`;
 }
 
-export function showMessage(message: Message): string {
+export function formatMessage(message: Message): string {
   return `${message.from} > ${message.to}: ${formatBody(message)}`;
 }
 
@@ -24,7 +24,7 @@ function formatBody(message: Message): string {
       return `${message.preVote ? 'pre-vote' : 'vote'} ${message.granted ? 'yes' : 'no'} term ${term}`;
     case 'append': {
       const { prevIndex, prevTerm, entries, commit } = message;
-      const list = entries.map(showEntry).join(' ');
+      const list = entries.map(formatEntry).join(' ');
       return `append term ${term} after ${prevIndex}/${prevTerm} [${list}] commit ${commit}`;
     }
     case 'appendReply':
@@ -49,7 +49,7 @@ function formatRound(round: number): string {
 }
 
 /** Formats the effects of a Ready, except for its messages. */
-export function showReady(ready: Ready): readonly string[] {
+export function formatReady(ready: Ready): readonly string[] {
   const { hardState, entries, snapshot, soft, wake, committed } = ready;
   const lines: string[] = [];
   if (soft !== undefined) {
@@ -66,9 +66,9 @@ export function showReady(ready: Ready): readonly string[] {
     const learnerText = learners.length === 0 ? '' : `, learners ${learners.join(' ')}`;
     saves.push(`snapshot ${index}/${term} of ${voters.join(' ')}${learnerText}`);
   }
-  if (entries.length > 0) saves.push(entries.map(showEntry).join(' '));
+  if (entries.length > 0) saves.push(entries.map(formatEntry).join(' '));
   if (saves.length > 0) lines.push(`${ready.mustSync ? 'saves' : 'notes'} ${saves.join(', ')}`);
-  if (committed.length > 0) lines.push(`applies ${committed.map(showEntry).join(' ')}`);
+  if (committed.length > 0) lines.push(`applies ${committed.map(formatEntry).join(' ')}`);
   for (const { id, index } of ready.reads) lines.push(`answers read ${id} at ${index}`);
   for (const { id } of ready.failedReads) lines.push(`fails read ${id}`);
   if (wake !== undefined) lines.push(`wants to be woken in ${wake.afterMs} ms`);

@@ -13,7 +13,7 @@ import type {
   Term,
 } from '../../src/index.js';
 import { entry } from '../support/bench.js';
-import { showEntry, showMessage, showReady } from './show.js';
+import { formatEntry, formatMessage, formatReady } from './show.js';
 
 type ScenarioMember = {
   core: RaftNode | undefined;
@@ -22,13 +22,13 @@ type ScenarioMember = {
   entries: Entry[];
   /** Readys whose saves have not completed. */
   unsaved: Ready[];
-  held: boolean;
-  token: number;
+  isDiskHeld: boolean;
+  wakeToken: number;
 };
 
 const stepsMax = 2_000;
 
-export class Story {
+export class Scenario {
   readonly #members = new Map<NodeId, ScenarioMember>();
   readonly #cuts = new Set<string>();
   #config: Partial<RaftConfig> = {};
@@ -36,7 +36,7 @@ export class Story {
   queue: Message[] = [];
   lines: string[] = [];
 
-  say(line: string): void {
+  print(line: string): void {
     this.lines.push(line);
   }
 
@@ -50,7 +50,7 @@ export class Story {
     const entries = log.map((entryTerm, i) => entry(i + 2, entryTerm));
     const term = log.at(-1) ?? (voters.length === 0 ? 0 : 1);
     const hardState = { term, vote: undefined, commit: snapshot?.index ?? 0 };
-    const initial = { unsaved: [], held: false, token: 0 };
+    const initial = { unsaved: [], isDiskHeld: false, wakeToken: 0 };
     this.#members.set(id, { core: undefined, hardState, snapshot, entries, ...initial });
     this.start(id);
   }
@@ -63,7 +63,7 @@ export class Story {
       { ...defaultConfig, ...this.#config, id, random: { next: () => 0 } },
       { hardState, snapshot, entries: [...entries] },
     );
-    this.pump(id);
+    this.processReadys(id);
   }
 
   /** Kills a member. Its unsaved writes are lost. */
@@ -88,37 +88,37 @@ export class Story {
     this.#cuts.add(`${a} ${b}`).add(`${b} ${a}`);
   }
 
-  join(): void {
+  heal(): void {
     this.#cuts.clear();
   }
 
   /** Processes and prints all of a member's Readys. */
-  pump(id: NodeId): void {
+  processReadys(id: NodeId): void {
     const member = this.#member(id);
     while (member.core?.hasReady() === true) {
       const ready = member.core.ready();
-      for (const line of showReady(ready)) this.say(`${id} ${line}`);
+      for (const line of formatReady(ready)) this.print(`${id} ${line}`);
       this.#send(ready.messages);
-      member.token = ready.wake?.token ?? member.token;
+      member.wakeToken = ready.wake?.token ?? member.wakeToken;
       member.unsaved.push(ready);
-      if (!member.held) this.#save(id);
+      if (!member.isDiskHeld) this.#save(id);
     }
   }
 
-  hold(id: NodeId): void {
-    this.#member(id).held = true;
+  holdDisk(id: NodeId): void {
+    this.#member(id).isDiskHeld = true;
   }
 
   /** Completes all of a member's delayed saves. */
-  release(id: NodeId): void {
-    this.#member(id).held = false;
+  releaseDisk(id: NodeId): void {
+    this.#member(id).isDiskHeld = false;
     this.#save(id);
-    this.pump(id);
+    this.processReadys(id);
   }
 
   wake(id: NodeId): void {
-    this.core(id).wake(this.#member(id).token);
-    this.pump(id);
+    this.core(id).wake(this.#member(id).wakeToken);
+    this.processReadys(id);
   }
 
   compact(id: NodeId, index: number, keepFrom: number): void {
@@ -135,10 +135,10 @@ export class Story {
     const { core } = this.#member(message.to);
     if (core === undefined) return;
     core.step(message);
-    this.pump(message.to);
+    this.processReadys(message.to);
     if (message.kind !== 'snapshot') return;
     this.#member(message.from).core?.reportSnapshot(message.to, true);
-    this.pump(message.from);
+    this.processReadys(message.from);
   }
 
   /** Delivers messages until none are in flight. */
@@ -151,10 +151,10 @@ export class Story {
     }
   }
 
-  showLog(id: NodeId): string {
+  formatLog(id: NodeId): string {
     const { snapshot, entries } = this.#member(id);
     const base = snapshot === undefined ? 'nothing' : `${snapshot.index}/${snapshot.term}`;
-    return [`after ${base}:`, ...entries.map(showEntry)].join(' ');
+    return [`after ${base}:`, ...entries.map(formatEntry)].join(' ');
   }
 
   #member(id: NodeId): ScenarioMember {
@@ -167,7 +167,7 @@ export class Story {
     for (const message of messages) {
       const isLost =
         this.#cuts.has(`${message.from} ${message.to}`) || !this.#members.has(message.to);
-      this.say(`${showMessage(message)}${isLost ? ' (lost)' : ''}`);
+      this.print(`${formatMessage(message)}${isLost ? ' (lost)' : ''}`);
       if (!isLost) this.queue.push(message);
     }
   }

@@ -20,7 +20,7 @@ export type DiskHost = {
   readonly prng: Prng;
   readonly options: SimOptions['disk'];
   now(): number;
-  at(time: number, run: () => void): void;
+  schedule(time: number, run: () => void): void;
   /** Called once all Readys up to `number` are durable. */
   onSaved(number: number, messages: readonly Message[]): void;
 };
@@ -53,7 +53,7 @@ export class Disk {
     return this.entries[index - firstIndex]?.term === term;
   }
 
-  recovered(): Recovered {
+  recover(): Recovered {
     const { hardState, entries } = this;
     return { hardState, snapshot: this.snapshot?.meta, entries: [...entries] };
   }
@@ -100,7 +100,7 @@ export class Disk {
     const incarnation = this.#incarnation;
     this.#lastSyncAt = completionTime;
     this.#syncsInFlight += 1;
-    this.#host.at(completionTime, () => {
+    this.#host.schedule(completionTime, () => {
       if (incarnation === this.#incarnation) this.#onSynced(lastReadyNumber);
     });
   }

@@ -46,7 +46,7 @@ function oldLeadersPreset(base: SimOptions): SimOptions {
     ...base,
     voters: 3,
     spares: 0,
-    faultyMs: 1_600,
+    faultPhaseMs: 1_600,
     core: { ...base.core, ...wideWindow, checkQuorum: false, maxAppendBytes: 1_000_000 },
     network: { ...base.network, loss: 0 },
     everyMs: { ...noFaults, isolateLeader: 150 },
@@ -66,7 +66,7 @@ function leftoversPreset(base: SimOptions): SimOptions {
     ...options,
     core: { ...options.core, maxAppendBytes: 1 },
     disk: { ...options.disk, syncMs: 1 },
-    turnDelayMs: 0,
+    batchDelayMs: 0,
     proposeEveryMs: 6,
     readEveryMs: 100,
   };

@@ -10,15 +10,15 @@ import type {
   Ready,
   SnapshotMeta,
 } from '../../src/index.js';
-import { Violation, extend } from '../../src/testing/index.js';
-import type { View } from '../../src/testing/index.js';
+import { Violation, extendLogHash } from '../../src/testing/index.js';
+import type { MemberView } from '../../src/testing/index.js';
 import { Disk } from './disk.js';
 import type { StoredSnapshot } from './disk.js';
 import type { Packet } from './network.js';
-import type { World } from './world.js';
+import type { Simulation } from './world.js';
 
 /** `minIndex` is the highest index applied by any member when the read was requested. */
-type PendingRead = { readonly floor: number };
+type PendingRead = { readonly minIndex: number };
 
 const snapshotsMax = 8;
 const readRequestDelayMsMax = 300;
@@ -30,14 +30,14 @@ export class Member {
   /** Commands that this member proposed as leader, keyed by log index. */
   readonly pendingProposals = new Map<number, { readonly term: number; readonly id: number }>();
   core: RaftNode | undefined;
-  view: View | undefined;
+  view: MemberView | undefined;
   /** True if the member was shut down after its removal. It restarts only if it is added again. */
   stopped = false;
   /** Incremented on every start and crash, to invalidate scheduled events. */
-  life = 0;
+  incarnation = 0;
   paused = false;
   removed = false;
-  readonly #sim: World;
+  readonly #sim: Simulation;
   readonly #prng: Prng;
   #deferred: (() => void)[] = [];
   #isProcessingScheduled = false;
@@ -48,7 +48,7 @@ export class Member {
   #snapshotting = false;
   #snapshots = new Map<number, StoredSnapshot>();
 
-  constructor(sim: World, id: NodeId) {
+  constructor(sim: Simulation, id: NodeId) {
     this.id = id;
     this.#sim = sim;
     this.#prng = sim.prng.fork(`member ${id}`);
@@ -56,24 +56,24 @@ export class Member {
       prng: sim.prng.fork(`disk ${id}`),
       options: sim.options.disk,
       now: () => sim.now,
-      at: (time, run) => sim.at(time, run),
+      schedule: (time, run) => sim.schedule(time, run),
       onSaved: (number, messages) => this.#onSaved(number, messages),
     });
   }
 
-  get leads(): boolean {
+  get isLeader(): boolean {
     return this.core?.role === 'leader' && !this.paused;
   }
 
   start(): void {
     const sim = this.#sim;
-    this.life += 1;
+    this.incarnation += 1;
     this.stopped = false;
-    const random = sim.prng.fork(`core ${this.id} ${this.life}`);
+    const random = sim.prng.fork(`core ${this.id} ${this.incarnation}`);
     const { snapshot } = this.disk;
-    const recovered = this.disk.recovered();
+    const recovered = this.disk.recover();
     this.core = new sim.RaftNode({ ...sim.options.core, id: this.id, random }, recovered);
-    this.view = sim.judge.started(this.id, this.disk, recovered);
+    this.view = sim.checker.started(this.id, this.disk, recovered);
     this.#setState(snapshot?.meta.index ?? 0, snapshot?.state ?? 0);
     this.#voters = new Set(snapshot?.meta.voters ?? []);
     this.#learners = new Set(snapshot?.meta.learners ?? []);
@@ -88,7 +88,7 @@ export class Member {
 
   crash(): void {
     this.core = undefined;
-    this.life += 1;
+    this.incarnation += 1;
     this.paused = false;
     this.#deferred = [];
     this.pendingReads.clear();
@@ -98,19 +98,19 @@ export class Member {
 
   /** Passes an input to the core and then processes its Readys. A paused member defers the input. */
   input(run: (core: RaftNode) => void): void {
-    const { core, life: incarnation } = this;
+    const { core, incarnation } = this;
     if (core === undefined) return;
     if (this.paused) {
       this.#deferred.push(() => {
-        if (incarnation === this.life) this.input(run);
+        if (incarnation === this.incarnation) this.input(run);
       });
       return;
     }
     run(core);
-    this.#sim.judge.looked(this.view!, core);
-    const { turnDelayMs } = this.#sim.options;
-    if (turnDelayMs === 0) this.#processReadys();
-    else this.#scheduleProcessing(this.#prng.next() * turnDelayMs);
+    this.#sim.checker.looked(this.view!, core);
+    const { batchDelayMs } = this.#sim.options;
+    if (batchDelayMs === 0) this.#processReadys();
+    else this.#scheduleProcessing(this.#prng.next() * batchDelayMs);
   }
 
   /**
@@ -151,7 +151,7 @@ export class Member {
         return;
       }
       const delayMs = sim.network.healed ? 0 : readRequestDelayMsMax * this.#prng.next() ** 4;
-      sim.at(sim.now + delayMs, () => {
+      sim.schedule(sim.now + delayMs, () => {
         const leaderMember = sim.member(leader);
         leaderMember.input(() => leaderMember.#requestRead(id, minIndex, this.id));
       });
@@ -160,29 +160,29 @@ export class Member {
 
   #requestRead(id: number, minIndex: number, requester?: NodeId): void {
     if (this.core?.requestRead(id, requester).ok !== true) return;
-    this.pendingReads.set(id, { floor: minIndex });
+    this.pendingReads.set(id, { minIndex });
     if (requester !== undefined) this.#sim.verdicts.count('reads of followers');
   }
 
   #scheduleTicks(): void {
     const { tickMs } = this.#sim.options;
-    const { life: incarnation } = this;
+    const { incarnation } = this;
     // Members' clocks run at slightly different rates and are not in phase.
     const rate = 0.8 + 0.4 * this.#prng.next();
     const onTick = (): void => {
-      if (incarnation !== this.life) return;
+      if (incarnation !== this.incarnation) return;
       if (!this.paused) this.input((core) => core.tick());
-      this.#sim.at(this.#sim.now + tickMs * rate, onTick);
+      this.#sim.schedule(this.#sim.now + tickMs * rate, onTick);
     };
-    this.#sim.at(this.#sim.now + tickMs * this.#prng.next(), onTick);
+    this.#sim.schedule(this.#sim.now + tickMs * this.#prng.next(), onTick);
   }
 
   #scheduleProcessing(delay: number): void {
     if (this.#isProcessingScheduled) return;
     this.#isProcessingScheduled = true;
-    const { life: incarnation } = this;
-    this.#sim.at(this.#sim.now + delay, () => {
-      if (incarnation !== this.life) return;
+    const { incarnation } = this;
+    this.#sim.schedule(this.#sim.now + delay, () => {
+      if (incarnation !== this.incarnation) return;
       this.#isProcessingScheduled = false;
       if (this.paused) this.#deferred.push(() => this.#processReadys());
       else this.#processReadys();
@@ -200,15 +200,15 @@ export class Member {
   }
 
   #handleReady(core: RaftNode, ready: Ready): void {
-    const { judge: checker, verdicts } = this.#sim;
+    const { checker, verdicts } = this.#sim;
     checker.readied(this.view!, core, ready);
-    this.#sim.note(ready.number);
+    this.#sim.addToTrace(ready.number);
     const snapshot = ready.snapshot === undefined ? undefined : this.#restore(ready.snapshot);
     this.#send(ready.messages);
     const isSaved = this.disk.save(ready, snapshot);
     for (const entry of ready.committed) this.#apply(entry);
     for (const { id, index } of ready.reads) {
-      const minIndex = this.pendingReads.get(id)?.floor ?? Infinity;
+      const minIndex = this.pendingReads.get(id)?.minIndex ?? Infinity;
       this.pendingReads.delete(id);
       verdicts.count('reads');
       const invariant = 'reads are linearizable';
@@ -229,7 +229,7 @@ export class Member {
   }
 
   #send(messages: readonly Message[]): void {
-    const { judge: checker, verdicts, network } = this.#sim;
+    const { checker, verdicts, network } = this.#sim;
     for (const message of messages) {
       checker.sent(this.view!, message);
       const isSnapshot = message.kind === 'snapshot';
@@ -250,18 +250,18 @@ export class Member {
   }
 
   #scheduleSnapshotReport(to: NodeId, delivered: boolean): void {
-    const { life: incarnation } = this;
+    const { incarnation } = this;
     const misreports = !this.#sim.network.healed && this.#prng.next() < 0.1;
-    this.#sim.at(this.#sim.now + 40 * this.#prng.next(), () => {
-      if (incarnation === this.life)
+    this.#sim.schedule(this.#sim.now + 40 * this.#prng.next(), () => {
+      if (incarnation === this.incarnation)
         this.input((core) => core.reportSnapshot(to, delivered !== misreports));
     });
   }
 
   #scheduleWake(afterMs: number, token: number): void {
-    const { life: incarnation } = this;
-    this.#sim.at(this.#sim.now + afterMs, () => {
-      if (incarnation === this.life) this.input((core) => core.wake(token));
+    const { incarnation } = this;
+    this.#sim.schedule(this.#sim.now + afterMs, () => {
+      if (incarnation === this.incarnation) this.input((core) => core.wake(token));
     });
   }
 
@@ -287,7 +287,7 @@ export class Member {
 
   /** Records that the state machine has reached `index`. Its state is the hash of the log up to that index. */
   #setState(index: number, state: number): void {
-    const { judge: checker, verdicts } = this.#sim;
+    const { checker, verdicts } = this.#sim;
     const matches = checker.committed[index]?.chain === state;
     const invariant = 'state machine safety';
     verdicts.expect(matches, invariant, () => `${this.id} has another state at ${index}`);
@@ -296,10 +296,10 @@ export class Member {
   }
 
   #apply(entry: Entry): void {
-    this.#setState(entry.index, extend(this.#state, entry));
+    this.#setState(entry.index, extendLogHash(this.#state, entry));
     const pending = this.pendingProposals.get(entry.index);
     this.pendingProposals.delete(entry.index);
-    if (pending?.term === entry.term) this.#sim.acknowledged(pending.id, entry.index);
+    if (pending?.term === entry.term) this.#sim.onAcknowledged(pending.id, entry.index);
     if (entry.change !== undefined) this.#applyChange(entry.change);
     this.#entriesSinceSnapshot += 1;
     if (this.#entriesSinceSnapshot >= this.#sim.options.snapshotEvery) this.#takeSnapshot(entry);
@@ -311,7 +311,7 @@ export class Member {
     if (kind === 'remove') this.#voters.delete(node);
     else if (kind === 'add') this.#voters.add(node);
     else if (kind === 'addLearner') this.#learners.add(node);
-    this.#sim.membershipApplied(this, change);
+    this.#sim.onMembershipApplied(this, change);
   }
 
   #takeSnapshot({ index, term }: Entry): void {
@@ -322,9 +322,9 @@ export class Member {
     const voters = [...this.#voters].sort();
     const meta = { index, term, voters, ...(learners.length === 0 ? {} : { learners }) };
     const snapshot = { meta, state: this.#state };
-    const { life: incarnation } = this;
-    this.#sim.at(this.#sim.now + 30 * this.#prng.next(), () => {
-      if (incarnation !== this.life) return;
+    const { incarnation } = this;
+    this.#sim.schedule(this.#sim.now + 30 * this.#prng.next(), () => {
+      if (incarnation !== this.incarnation) return;
       this.#snapshotting = false;
       if ((this.disk.snapshot?.meta.index ?? 0) >= index || this.#firstLogIndex() > index) return;
       const keepFrom = Math.max(1, index - this.#sim.options.keepEntries + 1);

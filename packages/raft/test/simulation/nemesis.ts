@@ -4,16 +4,16 @@ import type { Prng } from '@corral/kit';
 import type { Member } from './member.js';
 import { faultKinds } from './options.js';
 import type { FaultKind } from './options.js';
-import type { World } from './world.js';
+import type { Simulation } from './world.js';
 
 const noBytes = new Uint8Array(0);
 
 export class Nemesis {
-  readonly #sim: World;
+  readonly #sim: Simulation;
   readonly #prngs: Readonly<Record<FaultKind, Prng>>;
   #isHealed = false;
 
-  constructor(sim: World) {
+  constructor(sim: Simulation) {
     this.#sim = sim;
     this.#prngs = Object.fromEntries(
       faultKinds.map((kind) => [kind, sim.prng.fork(`fault ${kind}`)]),
@@ -29,9 +29,9 @@ export class Nemesis {
         if (this.#isHealed) return;
         this.#sim.verdicts.count(`fault ${kind}`);
         this.#inject(kind, prng);
-        this.#sim.at(this.#sim.now + meanMs * 2 * prng.next(), injectNext);
+        this.#sim.schedule(this.#sim.now + meanMs * 2 * prng.next(), injectNext);
       };
-      this.#sim.at(meanMs * 2 * prng.next(), injectNext);
+      this.#sim.schedule(meanMs * 2 * prng.next(), injectNext);
     }
   }
 
@@ -66,7 +66,7 @@ export class Nemesis {
       case 'oneWay': {
         const other = members[prng.below(members.length)]!;
         network.cut(victim.id, other.id);
-        this.#scheduleUnlessHealed(durationMs, () => network.join(victim.id, other.id));
+        this.#scheduleUnlessHealed(durationMs, () => network.reconnect(victim.id, other.id));
         break;
       }
       case 'isolateLeader':
@@ -117,9 +117,9 @@ export class Nemesis {
   #pause(member: Member, durationMs: number): void {
     if (member.core === undefined || member.paused) return;
     member.paused = true;
-    const { life: incarnation } = member;
+    const { incarnation } = member;
     this.#scheduleUnlessHealed(durationMs, () => {
-      if (member.paused && incarnation === member.life) member.resume();
+      if (member.paused && incarnation === member.incarnation) member.resume();
     });
   }
 
@@ -132,7 +132,7 @@ export class Nemesis {
     }
     for (const [from, to] of cuts) network.cut(from.id, to.id);
     this.#scheduleUnlessHealed(durationMs, () => {
-      for (const [from, to] of cuts) network.join(from.id, to.id);
+      for (const [from, to] of cuts) network.reconnect(from.id, to.id);
     });
   }
 
@@ -152,8 +152,8 @@ export class Nemesis {
     }
     this.#scheduleUnlessHealed(durationMs + 20, () => {
       for (const { id } of others) {
-        network.join(leader.id, id);
-        network.join(id, leader.id);
+        network.reconnect(leader.id, id);
+        network.reconnect(id, leader.id);
       }
     });
   }
@@ -176,7 +176,7 @@ export class Nemesis {
   }
 
   #scheduleUnlessHealed(delay: number, run: () => void): void {
-    this.#sim.at(this.#sim.now + delay, () => {
+    this.#sim.schedule(this.#sim.now + delay, () => {
       if (!this.#isHealed) run();
     });
   }

@@ -11,7 +11,7 @@ export type Packet = { readonly message: Message; readonly snapshot: StoredSnaps
 export type NetworkHost = {
   readonly prng: Prng;
   now(): number;
-  at(time: number, run: () => void): void;
+  schedule(time: number, run: () => void): void;
   deliver(packet: Packet): void;
 };
 
@@ -35,7 +35,7 @@ export class Network {
     this.#cutLinks.add(`${from}>${to}`);
   }
 
-  join(from: NodeId, to: NodeId): void {
+  reconnect(from: NodeId, to: NodeId): void {
     this.#cutLinks.delete(`${from}>${to}`);
   }
 
@@ -83,7 +83,7 @@ export class Network {
       arrivalTime = Math.max(arrivalTime, this.#lastArrival.get(link) ?? 0);
       this.#lastArrival.set(link, arrivalTime);
     }
-    this.#host.at(arrivalTime, () => {
+    this.#host.schedule(arrivalTime, () => {
       // Cutting a link also drops the packets in flight.
       if (!this.#cutLinks.has(link)) this.#host.deliver(packet);
     });
@@ -97,7 +97,7 @@ export class Network {
     const replayed = this.#replayBuffer[prng.below(this.#replayBuffer.length)]!;
     const { from, to } = replayed.message;
     const arrivalTime = this.#host.now() + this.#randomDelay();
-    this.#host.at(arrivalTime, () => {
+    this.#host.schedule(arrivalTime, () => {
       if (!this.healed && !this.#cutLinks.has(`${from}>${to}`)) this.#host.deliver(replayed);
     });
   }

@@ -14,9 +14,9 @@ export type SimOptions = {
   readonly core: CoreSettings;
   readonly tickMs: number;
   /** Duration of the fault phase. */
-  readonly faultyMs: number;
+  readonly faultPhaseMs: number;
   /** Maximum time for which the host batches inputs before it processes Readys. */
-  readonly turnDelayMs: number;
+  readonly batchDelayMs: number;
   readonly snapshotEvery: number;
   readonly keepEntries: number;
   readonly network: {
@@ -70,7 +70,7 @@ const meanMs: Readonly<Record<FaultKind, number>> = {
   unreachable: 200,
 };
 
-export function drawOptions(prng: Prng): SimOptions {
+export function randomOptions(prng: Prng): SimOptions {
   const chance = (probability: number): boolean => prng.next() < probability;
   const pick = <T>(values: readonly T[]): T => values[prng.below(values.length)]!;
   const maybe = (probability: number, value: number): number => (chance(probability) ? value : 0);
@@ -96,8 +96,8 @@ export function drawOptions(prng: Prng): SimOptions {
       maxCommittedBytes: pick([1, 200, 1_000_000]),
     },
     tickMs: 10,
-    faultyMs: pick([800, 1_500, 2_500]),
-    turnDelayMs: pick([0, 0, 2, 8]),
+    faultPhaseMs: pick([800, 1_500, 2_500]),
+    batchDelayMs: pick([0, 0, 2, 8]),
     snapshotEvery: pick([5, 20, 50, Infinity]),
     keepEntries: pick([0, 3, 30]),
     network: {

@@ -1,7 +1,7 @@
 // Runs one seed of the simulation. A failure reports the seed and how to replay it.
 import { Violation } from '../../src/testing/index.js';
-import type { Core } from './world.js';
-import { World } from './world.js';
+import type { RaftNodeClass } from './world.js';
+import { Simulation } from './world.js';
 import type { SimOptions } from './options.js';
 
 export type Outcome = {
@@ -15,13 +15,13 @@ export type Outcome = {
 
 export function runSeed(
   seed: number,
-  core: Core,
+  core: RaftNodeClass,
   adjustOptions?: (base: SimOptions) => SimOptions,
 ): Outcome {
-  const sim = new World({
+  const sim = new Simulation({
     seed,
     core,
-    ...(adjustOptions === undefined ? {} : { change: adjustOptions }),
+    ...(adjustOptions === undefined ? {} : { adjustOptions }),
   });
   let failure: Error | undefined;
   try {
@@ -35,7 +35,7 @@ export function runSeed(
 }
 
 /** Formats a failed seed, with the command that replays it. */
-export function replayLine({ seed, failure }: Outcome): string {
+export function formatFailure({ seed, failure }: Outcome): string {
   const description = failure instanceof Violation ? failure.message : (failure?.stack ?? '');
   return `seed ${seed}: ${description}\n  CORRAL_SIM_SEED=${seed} npx vitest run packages/raft/test/simulation`;
 }

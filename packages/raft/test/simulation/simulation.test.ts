@@ -3,7 +3,7 @@
 //   CORRAL_SIM_SEEDS=100000 npx vitest run packages/raft/test/simulation    more seeds
 import { describe, expect, it } from 'vitest';
 import { RaftNode } from '../../src/index.js';
-import { replayLine, runSeed } from './run.js';
+import { formatFailure, runSeed } from './run.js';
 
 const singleSeed = process.env['CORRAL_SIM_SEED'];
 const seedCount = Number(process.env['CORRAL_SIM_SEEDS'] ?? 200);
@@ -53,7 +53,7 @@ function defineShardedTests(): void {
       for (let seed = 1 + shard; seed <= seedCount; seed += shards) {
         const outcome = runSeed(seed, RaftNode);
 
-        expect(outcome.failure, replayLine(outcome)).toBe(undefined);
+        expect(outcome.failure, formatFailure(outcome)).toBe(undefined);
 
         for (const [event, count] of outcome.counts)
           totals.set(event, (totals.get(event) ?? 0) + count);
@@ -72,6 +72,6 @@ function defineSingleSeedTest(seed: number): void {
   it(`stays safe under faults and recovers after them (seed ${seed})`, () => {
     const outcome = runSeed(seed, RaftNode);
 
-    expect(outcome.failure, replayLine(outcome)).toBe(undefined);
+    expect(outcome.failure, formatFailure(outcome)).toBe(undefined);
   });
 }

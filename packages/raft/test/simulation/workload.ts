@@ -1,15 +1,15 @@
 // Simulated clients, which propose commands and request linearizable reads, mostly on the leader.
 import type { Prng } from '@corral/kit';
 import type { Member } from './member.js';
-import type { World } from './world.js';
+import type { Simulation } from './world.js';
 
 export class Workload {
-  readonly #sim: World;
+  readonly #sim: Simulation;
   readonly #prng: Prng;
   #lastId = 0;
   #isStopped = false;
 
-  constructor(sim: World) {
+  constructor(sim: Simulation) {
     this.#sim = sim;
     this.#prng = sim.prng.fork('workload');
   }
@@ -25,7 +25,7 @@ export class Workload {
    * time until a command is acknowledged. Returns a function that reports whether that has
    * happened.
    */
-  startMarker(): () => boolean {
+  startLivenessProbe(): () => boolean {
     this.#isStopped = true;
     const proposalIds: number[] = [];
     const isDone = (): boolean => proposalIds.some((id) => this.#sim.isAcknowledged(id));
@@ -33,7 +33,7 @@ export class Workload {
       if (isDone()) return;
       proposalIds.push(this.#propose());
       this.#sim.leader?.read(this.#nextId());
-      this.#sim.at(this.#sim.now + 100, attempt);
+      this.#sim.schedule(this.#sim.now + 100, attempt);
     };
     attempt();
     return isDone;
@@ -43,15 +43,15 @@ export class Workload {
     const runNext = (): void => {
       if (this.#isStopped) return;
       run();
-      this.#sim.at(this.#sim.now + meanMs * 2 * this.#prng.next(), runNext);
+      this.#sim.schedule(this.#sim.now + meanMs * 2 * this.#prng.next(), runNext);
     };
-    this.#sim.at(meanMs * this.#prng.next(), runNext);
+    this.#sim.schedule(meanMs * this.#prng.next(), runNext);
   }
 
   #pickTarget(): Member | undefined {
     const { members } = this.#sim;
     // Several members may believe that they are the leader, and each of them has clients.
-    const leaders = members.filter((member) => member.leads);
+    const leaders = members.filter((member) => member.isLeader);
     if (this.#prng.next() < 0.8 && leaders.length > 0) {
       return leaders[this.#prng.below(leaders.length)];
     }

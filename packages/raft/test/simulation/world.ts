@@ -5,36 +5,36 @@
 import { seededPrng } from '@corral/kit';
 import type { Prng } from '@corral/kit';
 import type { Entry, MembershipChange, NodeId, RaftNode } from '../../src/index.js';
-import { EventHeap, RaftJudge, Verdicts, Violation, mix } from '../../src/testing/index.js';
-import type { Timed } from '../../src/testing/index.js';
+import { EventHeap, RaftChecker, Verdicts, Violation, mixHash } from '../../src/testing/index.js';
+import type { TimedEvent } from '../../src/testing/index.js';
 import { Member } from './member.js';
 import { Nemesis } from './nemesis.js';
 import { Network } from './network.js';
 import type { Packet } from './network.js';
-import { drawOptions } from './options.js';
+import { randomOptions } from './options.js';
 import type { SimOptions } from './options.js';
 import { Workload } from './workload.js';
 
-export type Core = typeof RaftNode;
+export type RaftNodeClass = typeof RaftNode;
 
 export type SimulationParams = {
   readonly seed: number;
   /** The core under test, either the real one or one with a planted bug. */
-  readonly core: Core;
+  readonly core: RaftNodeClass;
   /** Adjusts the options that the seed has chosen. */
-  readonly change?: (base: SimOptions) => SimOptions;
+  readonly adjustOptions?: (base: SimOptions) => SimOptions;
 };
 
-type SimEvent = Timed & { readonly run: () => void };
+type SimEvent = TimedEvent & { readonly run: () => void };
 
 const noBytes = new Uint8Array(0);
 
-export class World {
-  readonly RaftNode: Core;
+export class Simulation {
+  readonly RaftNode: RaftNodeClass;
   readonly prng: Prng;
   readonly options: SimOptions;
   readonly verdicts = new Verdicts();
-  readonly judge: RaftJudge;
+  readonly checker: RaftChecker;
   readonly network: Network;
   readonly members: readonly Member[];
   readonly workload: Workload;
@@ -50,17 +50,17 @@ export class World {
   readonly #acknowledged = new Map<number, number>();
   #acknowledgedMax = 0;
 
-  constructor({ seed, core, change: adjustOptions }: SimulationParams) {
+  constructor({ seed, core, adjustOptions }: SimulationParams) {
     this.RaftNode = core;
     this.prng = seededPrng(seed);
-    const base = drawOptions(this.prng.fork('options'));
+    const base = randomOptions(this.prng.fork('options'));
     this.options = adjustOptions === undefined ? base : adjustOptions(base);
-    this.judge = new RaftJudge(this.verdicts, this.options.core);
+    this.checker = new RaftChecker(this.verdicts, this.options.core);
     this.network = new Network(
       {
         prng: this.prng.fork('network'),
         now: () => this.now,
-        at: (time, run) => this.at(time, run),
+        schedule: (time, run) => this.schedule(time, run),
         deliver: (packet) => this.#deliver(packet),
       },
       this.options.network,
@@ -72,13 +72,13 @@ export class World {
     this.nemesis = new Nemesis(this);
   }
 
-  at(time: number, run: () => void): void {
+  schedule(time: number, run: () => void): void {
     this.#heap.add({ at: time, order: 0, run });
   }
 
   /** Mixes a value into the trace hash, so that two runs of one seed can be compared. */
-  note(value: number): void {
-    this.trace = mix(this.trace, value);
+  addToTrace(value: number): void {
+    this.trace = mixHash(this.trace, value);
   }
 
   member(id: NodeId): Member {
@@ -89,12 +89,12 @@ export class World {
   get leader(): Member | undefined {
     let best: Member | undefined;
     for (const member of this.members) {
-      if (member.leads && (best?.core?.term ?? -1) < member.core!.term) best = member;
+      if (member.isLeader && (best?.core?.term ?? -1) < member.core!.term) best = member;
     }
     return best;
   }
 
-  acknowledged(id: number, index: number): void {
+  onAcknowledged(id: number, index: number): void {
     this.verdicts.count('acknowledged');
     this.#acknowledged.set(id, index);
     this.#acknowledgedMax = Math.max(this.#acknowledgedMax, index);
@@ -104,19 +104,22 @@ export class World {
     return this.#acknowledged.has(id);
   }
 
-  membershipApplied(member: Member, { kind, node }: MembershipChange): void {
+  onMembershipApplied(member: Member, { kind, node }: MembershipChange): void {
     const target = this.member(node);
     const isAdded = kind === 'add' || kind === 'addLearner';
     if (isAdded && target.stopped) target.start();
     if (kind !== 'remove' || member !== target || !this.options.stopsRemoved) return;
-    const { life: incarnation } = member;
-    this.at(this.now + 100 + 3 * this.options.core.electionTicks * this.options.tickMs, () => {
-      const core = this.leader?.core;
-      if (incarnation !== member.life || core === undefined) return;
-      if (core.voters.has(node) || core.learners.has(node)) return;
-      member.crash();
-      member.stopped = true;
-    });
+    const { incarnation } = member;
+    this.schedule(
+      this.now + 100 + 3 * this.options.core.electionTicks * this.options.tickMs,
+      () => {
+        const core = this.leader?.core;
+        if (incarnation !== member.incarnation || core === undefined) return;
+        if (core.voters.has(node) || core.learners.has(node)) return;
+        member.crash();
+        member.stopped = true;
+      },
+    );
   }
 
   /** Runs both phases. Throws a `Violation` if an invariant is broken. */
@@ -124,7 +127,7 @@ export class World {
     this.#boot();
     this.workload.start();
     this.nemesis.start();
-    this.#runUntil(this.options.faultyMs);
+    this.#runUntil(this.options.faultPhaseMs);
     this.nemesis.heal();
     this.#checkLiveness();
   }
@@ -135,7 +138,7 @@ export class World {
       const change = { kind: 'add', node: id, context: noBytes } as const;
       return { index: i + 1, term: 1, kind: 'membership', data: noBytes, change };
     });
-    this.judge.booted(entries);
+    this.checker.booted(entries);
     for (const member of initialMembers) {
       member.disk.hardState = { term: 1, vote: undefined, commit: entries.length };
       member.disk.entries = [...entries];
@@ -157,8 +160,8 @@ export class World {
   #deliver(packet: Packet): void {
     const { message } = packet;
     const member = this.member(message.to);
-    this.note(this.now * 1000 + message.kind.length);
-    this.note(message.term * 16 + message.to.charCodeAt(1));
+    this.addToTrace(this.now * 1000 + message.kind.length);
+    this.addToTrace(message.term * 16 + message.to.charCodeAt(1));
     member.receive(packet);
   }
 
@@ -170,8 +173,8 @@ export class World {
     const { electionTicks } = this.options.core;
     const timeoutMs = electionTicks * this.options.tickMs;
     // With a window of one small message, each entry takes a round trip and a sync.
-    const deadline = this.now + 60 * timeoutMs + 1_000 + 120 * this.judge.committed.length;
-    const isProbeDone = this.workload.startMarker();
+    const deadline = this.now + 60 * timeoutMs + 1_000 + 120 * this.checker.committed.length;
+    const isProbeDone = this.workload.startLivenessProbe();
     while (this.now < deadline) {
       this.#runUntil(this.now + timeoutMs);
       if (this.#findConvergenceProblem(isProbeDone) === undefined) break;

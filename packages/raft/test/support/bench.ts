@@ -18,7 +18,7 @@ import type {
 
 const noBytes = new Uint8Array(0);
 
-export type BenchOptions = {
+export type HarnessOptions = {
   readonly voters?: readonly NodeId[];
   /** The term of each log entry, starting at index 1. */
   readonly log?: readonly Term[];
@@ -33,12 +33,12 @@ export function entry(index: number, term: Term, data: Uint8Array = noBytes): En
   return { index, term, kind: 'command', data, change: undefined };
 }
 
-export function change(kind: MembershipChange['kind'], node: NodeId): MembershipChange {
+export function membershipChange(kind: MembershipChange['kind'], node: NodeId): MembershipChange {
   return { kind, node, context: noBytes };
 }
 
 /** Runs member "a", by default in a cluster of a, b and c, with a log of the given terms. */
-export class Bench {
+export class Harness {
   readonly core: RaftNode;
   readonly reads: ReadState[] = [];
   readonly failedReads: FailedRead[] = [];
@@ -46,7 +46,7 @@ export class Bench {
   readonly appliedTerms: Term[] = [];
   readonly readys: Ready[] = [];
 
-  constructor(options: BenchOptions = {}) {
+  constructor(options: HarnessOptions = {}) {
     const { voters = ['a', 'b', 'c'], log = [], vote, config = {} } = options;
     const snapshot = options.snapshot ?? { index: 0, term: 0, voters };
     const entries = log.map((term, i) => entry(snapshot.index + 1 + i, term));
@@ -59,7 +59,7 @@ export class Bench {
   }
 
   /** Takes one Ready without marking it as saved. */
-  take(): Ready {
+  takeReady(): Ready {
     const ready = this.core.ready();
     this.readys.push(ready);
     this.reads.push(...ready.reads);
@@ -70,10 +70,10 @@ export class Bench {
   }
 
   /** Processes all Readys, saving each immediately, and returns the messages sent. */
-  settle(): Message[] {
+  drain(): Message[] {
     const sent: Message[] = [];
     while (this.core.hasReady()) {
-      const ready = this.take();
+      const ready = this.takeReady();
       sent.push(...ready.messages);
       this.core.saved(ready.number);
       sent.push(...ready.messagesAfterSave);
@@ -84,29 +84,29 @@ export class Bench {
   /** Delivers a message and returns the messages sent in response. */
   step(message: Message): Message[] {
     this.core.step(message);
-    return this.settle();
+    return this.drain();
   }
 
   /** Delivers a message and returns the resulting Ready without saving it. */
   stepUnsaved(message: Message): Ready {
     this.core.step(message);
-    return this.take();
+    return this.takeReady();
   }
 
   /** Proposes a command and returns the messages sent. */
   propose(): Message[] {
     this.core.propose(new Uint8Array(1));
-    return this.settle();
+    return this.drain();
   }
 
   proposeMembership(kind: MembershipChange['kind'], node: NodeId): Message[] {
-    this.core.proposeMembership(change(kind, node));
-    return this.settle();
+    this.core.proposeMembership(membershipChange(kind, node));
+    return this.drain();
   }
 
   campaign(): Message[] {
     this.core.campaign();
-    return this.settle();
+    return this.drain();
   }
 
   /** Ticks until `isDone` returns true, at most `limit` times. Returns the number of ticks. */
@@ -120,41 +120,41 @@ export class Bench {
 
   tick(count: number): Message[] {
     for (let i = 0; i < count; i += 1) this.core.tick();
-    return this.settle();
+    return this.drain();
   }
 
   /** Wins an election in a new term with the votes of `voters`. */
-  lead(...voters: readonly NodeId[]): Message[] {
+  becomeLeader(...voters: readonly NodeId[]): Message[] {
     const sent = this.campaign();
     const { term } = this.core;
-    for (const from of voters) sent.push(...this.step(grant(from, term)));
+    for (const from of voters) sent.push(...this.step(voteReply(from, term)));
     return sent;
   }
 
   /** Delivers an acknowledgment from `from` for the entries up to `index`. */
   acknowledge(from: NodeId, index: number): Message[] {
-    return this.step(accept(from, this.core.term, index));
+    return this.step(appendAck(from, this.core.term, index));
   }
 }
 
 /** Creates a leader in a new term, whose log is committed and replicated to all voters. */
-export function settledLeader(options: BenchOptions = {}): Bench {
-  const harness = new Bench(options);
+export function createStableLeader(options: HarnessOptions = {}): Harness {
+  const harness = new Harness(options);
   const others = harness.core.status().voters.filter((id) => id !== 'a');
-  harness.lead(...others);
+  harness.becomeLeader(...others);
   for (const from of others) harness.acknowledge(from, harness.core.status().lastIndex);
   return harness;
 }
 
-export function grant(from: NodeId, term: Term, granted = true): Message {
+export function voteReply(from: NodeId, term: Term, granted = true): Message {
   return { kind: 'voteReply', from, to: 'a', term, preVote: false, granted };
 }
 
-export function preGrant(from: NodeId, term: Term, granted = true): Message {
+export function preVoteReply(from: NodeId, term: Term, granted = true): Message {
   return { kind: 'voteReply', from, to: 'a', term, preVote: true, granted };
 }
 
-export function accept(from: NodeId, term: Term, index: number): Message {
+export function appendAck(from: NodeId, term: Term, index: number): Message {
   const kind = 'appendReply';
   return { kind, from, to: 'a', term, accepted: true, index, hintIndex: 0, hintTerm: 0 };
 }
@@ -171,7 +171,7 @@ export function append(
   return { kind: 'append', from, to: 'a', term, prevIndex, prevTerm, entries, commit };
 }
 
-export function askVote(
+export function voteRequest(
   from: NodeId,
   term: Term,
   last: readonly [index: number, term: Term],
@@ -190,7 +190,7 @@ export function heartbeatReply(from: NodeId, term: Term, readRound: number): Mes
   return { kind: 'heartbeatReply', from, to: 'a', term, readRound };
 }
 
-export function ofKind<Kind extends Message['kind']>(
+export function filterByKind<Kind extends Message['kind']>(
   messages: readonly Message[],
   kind: Kind,
 ): Extract<Message, { kind: Kind }>[] {

@@ -5,7 +5,7 @@ import {
   decodeText,
   errorMessage,
   readLimitedSync,
-  shellWord,
+  shellQuote,
   systemErrorCode,
 } from '@corral/kit';
 import { entryOf, faultIn, faultOf } from './accepted-entries.js';
@@ -34,7 +34,7 @@ export function readAccepted(path: string): ReadonlySet<string> {
       {
         remedies: [
           'correct the file, or restore it from version control',
-          `run corral try --accept after you have removed ${shellWord(path)}`,
+          `run corral try --accept after you have removed ${shellQuote(path)}`,
         ],
       },
     );

@@ -1,5 +1,5 @@
 // What a search has shown, as its exit code, its reports and its page say alike.
-import { counted } from '@corral/kit';
+import { pluralize } from '@corral/kit';
 import { isSuspect } from '../runs/examine.js';
 import { outcomesOf } from './findings.js';
 import type { Finding, Findings } from './findings.js';
@@ -18,8 +18,11 @@ export function judge(found: Findings): { readonly verdict: Verdict; readonly sa
   const fresh = findings.filter(isFresh);
   const clear = clearIn(found);
   if (fresh.length > 0) {
-    const faults = `${faultsIn(fresh)} of ${counted(clear, 'fault')}`;
-    return { verdict: 'broken', said: `${counted(fresh.length, 'finding')}, caused by ${faults}` };
+    const faults = `${faultsIn(fresh)} of ${pluralize(clear, 'fault')}`;
+    return {
+      verdict: 'broken',
+      said: `${pluralize(fresh.length, 'finding')}, caused by ${faults}`,
+    };
   }
   const doubt = doubtIn(found, clear);
   if (doubt !== undefined) return { verdict: 'untested', said: doubt };
@@ -41,7 +44,7 @@ function doubtIn(found: Findings, clear: number): string | undefined {
   const [problem] = problems;
   if (problem !== undefined) return `No result: the search was aborted: ${problem.message}`;
   const open = faultsIn(toReview.filter(isFresh));
-  if (open > 0) return `No findings, but ${counted(open, 'run')} to review`;
+  if (open > 0) return `No findings, but ${pluralize(open, 'run')} to review`;
   if (clear === 0) return whyNothing(found);
   if (failsAlone && findings.length === 0) {
     return 'Your tests are flaky, and reordering their requests did not reveal the cause';
@@ -52,20 +55,21 @@ function doubtIn(found: Findings, clear: number): string | undefined {
   const tests = unknownTestsIn(found);
   if (faults <= clear && tests <= (coverage?.faulted ?? 0)) return undefined;
   if (faults === 0)
-    return `Not enough coverage: no findings, but ${counted(tests, 'test')} could not be checked`;
-  const more = tests === 0 ? '' : `, and ${counted(tests, 'test')} could not be checked`;
+    return `Not enough coverage: no findings, but ${pluralize(tests, 'test')} could not be checked`;
+  const more = tests === 0 ? '' : `, and ${pluralize(tests, 'test')} could not be checked`;
   return `Not enough coverage: no findings, but only ${clear} of ${clear + faults} faults produced a result${more}`;
 }
 
 function calmIn(found: Findings, clear: number): string {
   const { findings, toReview, survived, passedUp, missed, untried, similar } = found;
   const known = faultsIn([...findings, ...toReview]);
-  if (known > 0) return `No new findings: the tests fail with ${counted(known, 'accepted fault')}`;
+  if (known > 0)
+    return `No new findings: the tests fail with ${pluralize(known, 'accepted fault')}`;
   const all =
     clear + unclearIn(found) + missed.length + untried.length + similar.length + leftOutIn(found);
   const isWhole = clear === all && unknownTestsIn(found) === 0;
   const were = clear === 1 ? 'was' : 'were';
-  const tried = `the ${counted(clear, 'fault')} that ${were} tried${clear < all ? ` (out of ${all})` : ''}`;
+  const tried = `the ${pluralize(clear, 'fault')} that ${were} tried${clear < all ? ` (out of ${all})` : ''}`;
   const which = isWhole ? (all === 1 ? 'the fault' : `all ${all} faults`) : tried;
   if (passedUp.length === 0) return `Your application survived ${which}`;
   return `No findings with ${which}: ${survived.length} survived, ${passedUp.length} propagated to the tests`;

@@ -1,5 +1,5 @@
 // The command line that repeats one fault.
-import { shellWord } from '@corral/kit';
+import { shellQuote } from '@corral/kit';
 import type { Outcome } from '../runs/examine.js';
 import { idOf } from '../runs/failure-id.js';
 
@@ -17,11 +17,11 @@ export function againWith({ failure, shown }: Outcome, origin: Origin): string {
   return [
     ...variables,
     'corral try',
-    ...(shown.test === undefined ? [] : ['--test', shellWord(shown.test)]),
+    ...(shown.test === undefined ? [] : ['--test', shellQuote(shown.test)]),
     '--only',
-    shellWord(idOf(failure)),
+    shellQuote(idOf(failure)),
     ...options,
     '--',
-    ...command.map(shellWord),
+    ...command.map(shellQuote),
   ].join(' ');
 }

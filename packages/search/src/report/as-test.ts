@@ -1,6 +1,6 @@
 // A finding as lines for a test, in the language of the command that was run.
 import { basename } from 'node:path';
-import { shellWord } from '@corral/kit';
+import { shellQuote } from '@corral/kit';
 import type { Failure } from '@corral/witness';
 import type { Attempt } from '../runs/attempt.js';
 import { dialectOf } from './words.js';
@@ -103,7 +103,7 @@ function inJavaScript(failure: Failure): AsTest {
 }
 
 function inShell(failure: Failure): AsTest {
-  const order = shellWord(orderOf(failure));
+  const order = shellQuote(orderOf(failure));
   return { where: 'In a shell', lines: [`curl -f --json ${order} "$CORRAL_API_URL/fail-next"`] };
 }
 

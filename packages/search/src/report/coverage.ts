@@ -1,5 +1,5 @@
 // The account of a search: which tests got faults, which did not and why, and how long the rest would take.
-import { counted } from '@corral/kit';
+import { pluralize } from '@corral/kit';
 import { assertionOf, placeOf } from '../findings/assertion.js';
 import type { Coverage, Findings } from '../findings/findings.js';
 import { clearIn } from '../findings/verdict.js';
@@ -39,7 +39,7 @@ export function sentenceOnTests(coverage: Coverage): string | undefined {
   const { runner, tests, faulted, idle, unrun, setAside } = coverage;
   if (runner === undefined) return undefined;
   const parts = [
-    `faults were injected into ${faulted} of ${counted(tests, 'test')}`,
+    `faults were injected into ${faulted} of ${pluralize(tests, 'test')}`,
     ...(idle > 0 ? [`${idle} sent no requests, or only shared setup and cleanup requests`] : []),
     ...(setAside.length > 0 ? [`${setAside.length} excluded`] : []),
     ...(unrun.length > 0 ? [`${unrun.length} not run (${whyUnfinished(coverage)})`] : []),

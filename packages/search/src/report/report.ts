@@ -1,5 +1,5 @@
 // The result of `corral try` for people: each finding with the trace that proves it, and an account of the rest.
-import { counted, typingMistakes } from '@corral/kit';
+import { pluralize, editDistance } from '@corral/kit';
 import { outcomesOf } from '../findings/findings.js';
 import type { Finding, Findings } from '../findings/findings.js';
 import { isFresh, judge } from '../findings/verdict.js';
@@ -95,16 +95,16 @@ function accountOf(found: Findings): readonly string[] {
       setAside.filter(({ reason }) => reason !== 'skipped'),
       lineOfAside,
     ),
-    ...(skipped === 0 ? [] : [`- skipped by the test runner: ${counted(skipped, 'test')}\n`]),
+    ...(skipped === 0 ? [] : [`- skipped by the test runner: ${pluralize(skipped, 'test')}\n`]),
     ...listOf(
-      `- ${counted(untried.length, 'fault')} not tried (${whyUnfinished(coverage)})`,
+      `- ${pluralize(untried.length, 'fault')} not tried (${whyUnfinished(coverage)})`,
       untried,
       titleOf,
     ),
     ...(similar.length === 0
       ? []
       : [
-          `- ${counted(similar.length, 'fault')} on similar requests not tried${findings.some(isFresh) ? ' (Corral tries these once the findings are fixed or accepted)' : ''}\n`,
+          `- ${pluralize(similar.length, 'fault')} on similar requests not tried${findings.some(isFresh) ? ' (Corral tries these once the findings are fixed or accepted)' : ''}\n`,
         ]),
     ...sentences.flatMap((one) => (one === undefined ? [] : `${one}\n`)),
   ];
@@ -126,7 +126,7 @@ function sentInstead({ failure, shown }: Outcome): readonly string[] {
     ...new Set(shown.seen.flatMap(({ name, isSpared }) => (isSpared === true ? [] : name))),
   ];
   const near = sent
-    .map((name) => ({ name, mistakes: typingMistakes(name, failure.name) }))
+    .map((name) => ({ name, mistakes: editDistance(name, failure.name) }))
     .toSorted((a, b) => a.mistakes - b.mistakes);
   const heading =
     near.length > nearMost

@@ -1,5 +1,5 @@
 // Faults, and what became of requests, in words for people.
-import { counted } from '@corral/kit';
+import { pluralize } from '@corral/kit';
 import type { Failure, ProtocolName, Seen } from '@corral/witness';
 import { etcdDialect } from '../etcd/dialect.js';
 import type { Findings, Untried } from '../findings/findings.js';
@@ -120,5 +120,5 @@ export function whyMissed({ shown }: Outcome): string {
 }
 
 export function passedUpSaid(count: number): string {
-  return `propagated: in ${counted(count, 'run')} the injected error was propagated to the test, which is correct for a library. If your application must tolerate these faults, add --strict.`;
+  return `propagated: in ${pluralize(count, 'run')} the injected error was propagated to the test, which is correct for a library. If your application must tolerate these faults, add --strict.`;
 }

@@ -1,7 +1,7 @@
 // The tests of a command, as its runner lists them.
 import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
-import { ClusterError, counted, nearestName } from '@corral/kit';
+import { ClusterError, pluralize, nearestName } from '@corral/kit';
 import { runnerOf } from './recognize.js';
 import { CannotList } from '../runners/runner.js';
 import type { Exit, Invocation, Test } from '../runners/runner.js';
@@ -53,7 +53,7 @@ export async function listTests(wishes: WholeSearch, place: Place): Promise<List
     });
     if (tests.length === 0) throw new CannotList(`${runner.name} found no tests`);
     if (suite.test !== undefined) return { runner: runner.name, tests: named(suite.test, tests) };
-    say(`${runner.name}: ${counted(tests.length, 'test')} found, running one at a time\n`);
+    say(`${runner.name}: ${pluralize(tests.length, 'test')} found, running one at a time\n`);
     return { runner: runner.name, tests };
   } catch (error) {
     if (place.deadline.isOver) return wholeCommand;

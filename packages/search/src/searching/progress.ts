@@ -1,5 +1,5 @@
 // The lines that a search prints while it runs.
-import { counted } from '@corral/kit';
+import { pluralize } from '@corral/kit';
 import type { Subject, Trial } from '../plan/subject.js';
 import { lineOfAside } from '../report/coverage.js';
 import { describeFault } from '../report/words.js';
@@ -16,10 +16,10 @@ export function lineOfBaseline({ plan }: Session, subject: Subject): string {
   const cases = planned.filter(({ depth }) => depth === 'case').length;
   if (isRacy) {
     const rate = `failed ${plain.failed} of ${plain.tries} runs without a fault`;
-    return `${name} is flaky (${rate}), so Corral only reorders its requests; ${counted(cases, 'fault')} to try\n`;
+    return `${name} is flaky (${rate}), so Corral only reorders its requests; ${pluralize(cases, 'fault')} to try\n`;
   }
   if (plan.subjects.length > 1 || subject.requests.length === 0) return '';
-  return `${name} passed ${counted(plain.tries, 'baseline run')}; ${counted(cases, 'fault')} to try\n`;
+  return `${name} passed ${pluralize(plain.tries, 'baseline run')}; ${pluralize(cases, 'fault')} to try\n`;
 }
 
 export function lineOfTrial(session: Session, subject: Subject, trial: Trial): string {

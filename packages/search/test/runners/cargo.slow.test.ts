@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { tellNotTested } from '@corral/kit/testing';
+import { reportNotTested } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { cargoRunner } from '../../src/runners/cargo/runner.js';
 import { CannotList } from '../../src/runners/runner.js';
@@ -12,7 +12,7 @@ import { runAlone, workbenchIn } from './workbench.js';
 const version = spawnSync('cargo', ['--version', '--verbose'], { encoding: 'utf8' });
 const hasCargo = version.status === 0;
 if (!hasCargo)
-  tellNotTested('cargo is not installed: running Rust tests one at a time is not tested');
+  reportNotTested('cargo is not installed: running Rust tests one at a time is not tested');
 
 const manifest = (name: string, more = ''): string =>
   `[package]\nname = "${name}"\nversion = "0.1.0"\nedition = "2021"\n${more}`;

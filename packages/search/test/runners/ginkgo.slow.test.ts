@@ -14,14 +14,14 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { ginkgoHere } from '@corral/kit/testing';
+import { findGinkgo } from '@corral/kit/testing';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { Activity, Exit, Test, TestResult, Workbench } from '../../src/runners/runner.js';
 import { runnerOf } from '../../src/searching/recognize.js';
 import { entrySource, specsSource, suiteFiles } from './ginkgo-suite.js';
 import { runAlone, workbenchIn } from './workbench.js';
 
-const ginkgo = ginkgoHere();
+const ginkgo = findGinkgo();
 
 const idsOf = (tests: readonly Test[]): string[] => tests.map(({ id }) => id);
 const ranIn = ({ lines }: Exit): string[] =>

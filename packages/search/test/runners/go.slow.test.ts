@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { tellNotTested } from '@corral/kit/testing';
+import { reportNotTested } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { goRunner } from '../../src/runners/go-commands/go-test.js';
 import { CannotList } from '../../src/runners/runner.js';
@@ -11,13 +11,15 @@ import { runAlone, workbenchIn } from './workbench.js';
 
 const version = spawnSync('go', ['version'], { encoding: 'utf8' });
 const hasGo = version.status === 0;
-if (!hasGo) tellNotTested('go is not installed: running Go tests one at a time is not tested');
+if (!hasGo) reportNotTested('go is not installed: running Go tests one at a time is not tested');
 const hasSkip = hasGo && Number(/go1\.(\d+)/.exec(version.stdout)?.[1]) >= 20;
-if (hasGo && !hasSkip) tellNotTested('go is older than 1.20: -skip is not tested with it');
+if (hasGo && !hasSkip) reportNotTested('go is older than 1.20: -skip is not tested with it');
 const debianPath = '/usr/share/gocode';
 const hasTestify = existsSync(join(debianPath, 'src/github.com/stretchr/testify'));
 if (!hasTestify)
-  tellNotTested('golang-github-stretchr-testify-dev is not installed: its failures are not tested');
+  reportNotTested(
+    'golang-github-stretchr-testify-dev is not installed: its failures are not tested',
+  );
 
 const goMod = { 'go.mod': 'module example.com/m\n\ngo 1.19\n' };
 const source = (imports: string, body: string): string =>

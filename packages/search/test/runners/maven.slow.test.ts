@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { tellNotTested } from '@corral/kit/testing';
+import { reportNotTested } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { mavenRunner } from '../../src/runners/maven/runner.js';
 import { CannotList } from '../../src/runners/runner.js';
@@ -20,7 +20,7 @@ const hasMaven =
   needed.every((path) => existsSync(join(repository, path))) &&
   spawnSync('sh', ['-c', 'command -v mvn && command -v javac']).status === 0;
 if (!hasMaven) {
-  tellNotTested(
+  reportNotTested(
     "Maven, a JDK, or Debian's JUnit and Maven plugins are not installed: running Java tests one at a time is not tested",
   );
 }

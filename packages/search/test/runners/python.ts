@@ -1,6 +1,6 @@
 // What the tests of the Python runners share.
 import { spawnSync } from 'node:child_process';
-import { tellNotTested } from '@corral/kit/testing';
+import { reportNotTested } from '@corral/kit/testing';
 import { pythonRunners } from '../../src/runners/python/runners.js';
 import type { Test, TestResult, Workbench } from '../../src/runners/runner.js';
 import { runAlone } from './workbench.js';
@@ -12,7 +12,7 @@ export function hasModules(python: string, modules: readonly string[], subject: 
   const probe =
     'import importlib.util as u, sys; sys.exit(not all(map(u.find_spec, sys.argv[1:])))';
   if (spawnSync(python, ['-c', probe, ...modules]).status === 0) return true;
-  tellNotTested(`${subject} is not tested: it needs ${python} with ${modules.join(', ')}`);
+  reportNotTested(`${subject} is not tested: it needs ${python} with ${modules.join(', ')}`);
   return false;
 }
 

@@ -1,6 +1,6 @@
 // The words of the command line, as one value. Nothing is ignored silently.
 import { parseArgs } from 'node:util';
-import { argumentsMessage, errorMessage } from '@corral/kit';
+import { parseArgsErrorMessage, errorMessage } from '@corral/kit';
 import { faultKinds } from '../options/options.js';
 import type { SimOptions } from '../options/options.js';
 import { profileNames } from '../options/profiles.js';
@@ -68,7 +68,7 @@ export function parseCommand(words: readonly string[], firstSeed: number): Parse
   try {
     return parse(words, firstSeed);
   } catch (error) {
-    return { kind: 'mistake', message: argumentsMessage(error) };
+    return { kind: 'mistake', message: parseArgsErrorMessage(error) };
   }
 }
 

@@ -2,7 +2,7 @@
 // every operation takes time and may fail; what was not synced may be gone after a crash.
 import { basename, dirname } from 'node:path';
 import type { Prng } from '@corral/kit';
-import { contentOf } from '@corral/kv-raft/parts';
+import { toFileContent } from '@corral/kv-raft/parts';
 import type { DiskFile, DiskFs } from '@corral/kv-raft/parts';
 import type { SimProcess } from '../time/process.js';
 import { FileNode, FolderNode } from './disk-tree.js';
@@ -123,7 +123,7 @@ export class SimDisk {
           return this.#handle(process, path, file);
         });
       },
-      readFile: (path) => look(() => contentOf(this.#file(path).read())),
+      readFile: (path) => look(() => toFileContent(this.#file(path).read())),
       readNow: (path, length, position) => this.#file(path).read(position, length),
       list: (path) => look(() => [...this.#folder(path).names.keys()]),
       exists: (path) => look(() => this.node(path) !== undefined),

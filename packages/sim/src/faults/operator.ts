@@ -4,19 +4,19 @@ import type { Prng } from '@corral/kit';
 import { encodeChangeContext } from '@corral/kv-raft/parts';
 import type { Member, MemberOutcome } from '@corral/kv-raft/parts';
 import type { Entry } from '@corral/raft';
-import type { RaftJudge } from '@corral/raft/testing';
+import type { RaftChecker } from '@corral/raft/testing';
 import type { Cluster, Machine } from '../machine/machine.js';
 
 const clusterId = 'c1';
 
 export class Operator {
   readonly #world: Cluster;
-  readonly #judge: RaftJudge;
+  readonly #judge: RaftChecker;
   #busy = false;
   /** A member begins once: with an empty disk its id means nothing any more. */
   readonly #begun = new Set<string>();
 
-  constructor(world: Cluster, judge: RaftJudge) {
+  constructor(world: Cluster, judge: RaftChecker) {
     this.#world = world;
     this.#judge = judge;
   }

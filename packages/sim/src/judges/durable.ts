@@ -1,6 +1,6 @@
 // What a member's storage has said to be durable, and what it was still working on: the yardstick for
 // every promise that the member makes, and for what it must find after a crash.
-import { publisherIn } from '@corral/kv-raft/parts';
+import { findPublisher } from '@corral/kv-raft/parts';
 import type { Entry, HardState, NodeId, Recovered, SnapshotMeta } from '@corral/raft';
 import type { DurableLog, Verdicts } from '@corral/raft/testing';
 import type { RecoveredState, SaveBatch, Storage } from '@corral/kv-raft/parts';
@@ -88,7 +88,7 @@ export class Durable implements DurableLog {
     for (const run of runs) {
       for (const entry of run) {
         const { index, term } = entry;
-        const publisher = publisherIn(entry);
+        const publisher = findPublisher(entry);
         if (publisher !== undefined) this.publications.set(publisher, { index, term });
         this.#terms[index] = term;
         this.lastIndex = index;

@@ -4,7 +4,7 @@ import { silentLogger } from '@corral/kit';
 import type { Prng } from '@corral/kit';
 import {
   BcryptHasher,
-  MemberLife,
+  MemberLifecycle,
   createMember,
   openMember,
   prepareV3,
@@ -24,7 +24,7 @@ import type {
 } from '@corral/kv-raft/parts';
 import { RaftNode } from '@corral/raft';
 import type { Message, NodeId, Ready } from '@corral/raft';
-import type { RaftJudge, Verdicts, View } from '@corral/raft/testing';
+import type { RaftChecker, Verdicts, MemberView } from '@corral/raft/testing';
 import { SimDisk } from '../disk/disk.js';
 import { Durable, checkTail } from '../judges/durable.js';
 import type { Tail } from '../judges/durable.js';
@@ -64,7 +64,7 @@ export interface Cluster {
 
 /** Who judges a machine, and who starts it again. */
 export interface Supervisor extends Cluster {
-  readonly judge: { readonly raft: RaftJudge; readonly store: StoreJudge };
+  readonly judge: { readonly raft: RaftChecker; readonly store: StoreJudge };
   /** The v3 API of the members, where they serve it. */
   readonly v3: { readonly judge: V3Judge } | undefined;
   failedToStart(machine: Machine, error: unknown): void;
@@ -85,15 +85,15 @@ const dataDir = '/data';
 const v3Settings = readV3Settings((name) => (name === 'max-txn-ops' ? '10000' : ''));
 
 type CoreWatch = {
-  readonly judge: RaftJudge;
-  readonly view: View;
+  readonly judge: RaftChecker;
+  readonly view: MemberView;
   readonly tell: (text: string) => void;
 };
 
 /** The real core; the judge sees all that it hands out. */
 class WatchedCore extends RaftNode {
-  readonly #judge: RaftJudge;
-  readonly #view: View;
+  readonly #judge: RaftChecker;
+  readonly #view: MemberView;
   readonly #story: ElectionStory;
 
   constructor({ judge, view, tell }: CoreWatch, ...given: ConstructorParameters<typeof RaftNode>) {
@@ -130,7 +130,7 @@ export class Machine {
   v3: V3Machine | undefined;
   /** Clients get answers. */
   serving = false;
-  view: View | undefined;
+  view: MemberView | undefined;
   core: RaftNode | undefined;
   /** Something has happened to its files: it may refuse to start. */
   damaged = false;
@@ -153,7 +153,7 @@ export class Machine {
   readonly #world: Supervisor;
   readonly #prng: Prng;
   #transport: SimTransport | undefined;
-  #life: MemberLife | undefined;
+  #life: MemberLifecycle | undefined;
   #durable = new Durable();
   /** What the last life may have left of its log. */
   #tails: readonly Tail[] | undefined;
@@ -266,7 +266,7 @@ export class Machine {
     const { recovered, storage } = await this.#openDisk(process, role);
     const view = this.#judgeStart(role.id, recovered);
     const v3 = this.#prepareV3(process);
-    const life = new MemberLife({
+    const life = new MemberLifecycle({
       server: {
         v3: v3?.machine,
         name: this.host,
@@ -335,7 +335,7 @@ export class Machine {
   }
 
   /** Compares what was found with what was promised; gives the judge's view of this life. */
-  #judgeStart(id: NodeId, recovered: RecoveredState): View {
+  #judgeStart(id: NodeId, recovered: RecoveredState): MemberView {
     const { judge, verdicts } = this.#world;
     this.#durable.recovered(recovered);
     const found = { ...recovered, snapshot: recovered.snapshot?.meta };
@@ -370,7 +370,7 @@ export class Machine {
     readonly process: SimProcess;
     readonly self: NodeId;
     readonly storage: Storage;
-    readonly view: View;
+    readonly view: MemberView;
     readonly events: TransportEvents;
   }): SimTransport {
     const { process, self, storage, view, events } = member;

@@ -1,5 +1,5 @@
 // A snapshot on a connection of its own: chunks one way, one frame back when the file is safe.
-import type { SnapshotBytes, SnapshotWriter } from '@corral/kv-raft/parts';
+import type { SnapshotFiles, SnapshotWriter } from '@corral/kv-raft/parts';
 import type { SnapshotMeta } from '@corral/raft';
 import type { End, Network, Socket } from '../network/network.js';
 
@@ -7,7 +7,7 @@ const frame = { chunk: 30, end: 31, stored: 32 } as const;
 const none = Buffer.alloc(0);
 
 /** A program, and where it keeps snapshots. */
-type Place = Pick<End, 'host' | 'process'> & { readonly snapshots: SnapshotBytes };
+type Place = Pick<End, 'host' | 'process'> & { readonly snapshots: SnapshotFiles };
 
 /** Tells `done` whether the follower has it on its disk, and `onStored` at the follower. */
 export function sendSnapshot(
@@ -72,7 +72,7 @@ export function sendSnapshot(
 
 /** A snapshot that a follower writes: one thing after another, and nothing behind what has failed. */
 function newFile(
-  snapshots: SnapshotBytes,
+  snapshots: SnapshotFiles,
   meta: SnapshotMeta,
 ): {
   next(act: (writer: SnapshotWriter) => Promise<void>): Promise<void>;

@@ -13,7 +13,7 @@ import type {
   PeerAddress,
   PeerDownReason,
   PeerStats,
-  SnapshotBytes,
+  SnapshotFiles,
   Transport,
   TransportEvents,
 } from '@corral/kv-raft/parts';
@@ -27,7 +27,7 @@ export type TransportOptions = {
   readonly process: SimProcess;
   readonly network: Network;
   readonly events: TransportEvents;
-  readonly snapshots: SnapshotBytes;
+  readonly snapshots: SnapshotFiles;
   /** Who listens on a host now: a member, nobody (the process is gone), or no machine answers. */
   readonly listener: (host: string) => SimTransport | 'nobody' | 'silent';
   /** A dial without an answer is given up after this time. */

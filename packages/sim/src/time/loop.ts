@@ -1,8 +1,8 @@
 // The loop under everything: events one after another, each with all the promises that it settles.
 // Between two events no promise is left that could go on, so the order of everything follows from
 // the heap alone.
-import { EventHeap, mix } from '@corral/raft/testing';
-import type { Timed } from '@corral/raft/testing';
+import { EventHeap, mixHash } from '@corral/raft/testing';
+import type { TimedEvent } from '@corral/raft/testing';
 
 /** What happens to an event of a process depends on it: a paused program gets timers first. */
 export type EventKind = 'timer' | 'input' | 'deferred';
@@ -10,7 +10,7 @@ export type EventKind = 'timer' | 'input' | 'deferred';
 /** Whose event it is: the dead get none, the paused get theirs later. */
 export type Owner = { admits(event: SimEvent): boolean; readonly number: number };
 
-export type SimEvent = Timed & {
+export type SimEvent = TimedEvent & {
   readonly owner: Owner | undefined;
   readonly kind: EventKind;
   /** Undefined once it is cancelled. */
@@ -44,7 +44,7 @@ export class Loop {
 
   /** Mixes a fact into the trace, so that two runs of one seed can be compared. */
   note(fact: number): void {
-    this.trace = mix(this.trace, fact);
+    this.trace = mixHash(this.trace, fact);
   }
 
   /** Ends `runUntil` behind the present event; the next call goes on. */
@@ -91,7 +91,7 @@ export class Loop {
       if (event.run === undefined || event.owner?.admits(event) === false) continue;
       this.now = event.at;
       this.events += 1;
-      this.trace = mix(this.trace, event.at * 1000 + (event.owner?.number ?? 0));
+      this.trace = mixHash(this.trace, event.at * 1000 + (event.owner?.number ?? 0));
       return event;
     }
   }

@@ -1,6 +1,6 @@
 // One life of a program: its clock, its event loop, and what becomes of both when it is stopped,
 // paused or killed.
-import { everyWith, sleepWith } from '@corral/kit';
+import { everyUsingTimer, sleepUsingTimer } from '@corral/kit';
 import type { Clock, Prng, Timer } from '@corral/kit';
 import type { EventKind, Loop, Owner, SimEvent } from './loop.js';
 
@@ -116,10 +116,10 @@ export class SimProcess implements Owner, Clock {
   }
 
   every(periodMs: number, callback: () => void): Timer {
-    return everyWith(this, periodMs, callback);
+    return everyUsingTimer(this, periodMs, callback);
   }
 
   sleep(delayMs: number, options: { signal?: AbortSignal | undefined } = {}): Promise<void> {
-    return sleepWith(this, delayMs, options.signal);
+    return sleepUsingTimer(this, delayMs, options.signal);
   }
 }

@@ -4,8 +4,8 @@
 import { checkHistory } from '@corral/checker';
 import { errorMessage, seededPrng, systemErrorCode } from '@corral/kit';
 import type { Prng } from '@corral/kit';
-import { DiskError, silenceMsOf } from '@corral/kv-raft/parts';
-import { RaftJudge, Verdicts, Violation } from '@corral/raft/testing';
+import { DiskError, peerSilenceTimeoutMs } from '@corral/kv-raft/parts';
+import { RaftChecker, Verdicts, Violation } from '@corral/raft/testing';
 import { Clients } from '../clients/clients.js';
 import { LargeDirectory } from '../clients/large-directory.js';
 import { Leases } from '../clients/leases.js';
@@ -63,7 +63,7 @@ export class World implements Supervisor {
   readonly options: SimOptions;
   readonly verdicts = new Verdicts((text) => this.tell(text));
   readonly judge: {
-    readonly raft: RaftJudge;
+    readonly raft: RaftChecker;
     readonly store: StoreJudge;
     readonly clients: ClientJudge;
   };
@@ -93,14 +93,14 @@ export class World implements Supervisor {
     this.network = new Network(this.loop, {
       prng: this.prng.fork('network'),
       times,
-      silenceMs: silenceMsOf(this.options.failover, electionMsOf(this.options)),
+      silenceMs: peerSilenceTimeoutMs(this.options.failover, electionMsOf(this.options)),
       noticeMs: electionMsOf(this.options),
     });
     const store = new StoreJudge(this.verdicts, () => {
       return epoch + this.loop.now + this.#offsetMax;
     });
     this.judge = {
-      raft: new RaftJudge(this.verdicts),
+      raft: new RaftChecker(this.verdicts),
       store,
       clients: new ClientJudge(store, this.verdicts),
     };

@@ -11,12 +11,12 @@
 // Run with UPDATE_GOLDENS=1 to rewrite the recorded output, then review the diff.
 import { Store } from '@corral/store';
 import type { CommandResult, Event, NodeView, WriteCommand } from '@corral/store';
-import { snapshotOf } from '../commands.js';
+import { takeSnapshot } from '../commands.js';
 
 export type ScriptOptions = { readonly historyMax?: number };
 
 /** Runs the script and returns it with the recorded output replaced by the actual output. */
-export function runStory(text: string, options: ScriptOptions = {}): string {
+export function runScript(text: string, options: ScriptOptions = {}): string {
   const runner = new ScriptRunner(options);
   const steps = text.trim().split(/\n\n+/);
   return `${steps.map((step) => runStep(runner, step)).join('\n\n')}\n`;
@@ -87,7 +87,7 @@ class ScriptRunner {
       path: args.first,
       recursive: args.has('recursive'),
       stream: args.has('stream'),
-      sinceIndex: Number(args.text('since') ?? 0),
+      sinceIndex: Number(args.option('since') ?? 0),
     };
     const result = this.#store.watch(options, (event) => {
       this.#watchOutput.push(
@@ -101,7 +101,7 @@ class ScriptRunner {
 
   #reload(): string[] {
     const hashBefore = this.#store.hash();
-    const chunks = snapshotOf(this.#store, 64);
+    const chunks = takeSnapshot(this.#store, 64);
     this.#store = this.#createStore();
     this.#store.restore(chunks);
     return [
@@ -129,23 +129,23 @@ class CommandArgs {
     return this.#tokens.includes(name);
   }
 
-  text(name: string): string | undefined {
+  option(name: string): string | undefined {
     return this.#tokens.find((token) => token.startsWith(`${name}=`))?.slice(name.length + 1);
   }
 }
 
 function parseWriteCommand(verb: string, path: string, args: CommandArgs): WriteCommand {
-  const expiration = args.text('exp');
+  const expiration = args.option('exp');
   const content = {
     path,
-    value: args.text('value') ?? '',
+    value: args.option('value') ?? '',
     dir: args.has('dir'),
     expiration: expiration === undefined ? undefined : Number(expiration),
     refresh: args.has('refresh'),
   };
   const compare = {
-    prevValue: args.text('prevValue'),
-    prevIndex: Number(args.text('prevIndex') ?? 0),
+    prevValue: args.option('prevValue'),
+    prevIndex: Number(args.option('prevIndex') ?? 0),
   };
   switch (verb) {
     case 'set':

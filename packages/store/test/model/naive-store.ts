@@ -14,11 +14,11 @@ export type NaiveWatcher = {
   readonly recursive: boolean;
   readonly stream: boolean;
   readonly since: number;
-  readonly heard: Event[];
+  readonly received: Event[];
   open: boolean;
 };
 type Rejection = { readonly code: number; readonly cause: string };
-export type NaiveAnswer =
+export type NaiveResult =
   | { readonly ok: true; readonly event: Event }
   | { readonly ok: false; readonly error: Rejection & { readonly index: number } };
 
@@ -27,7 +27,7 @@ const roots = ['/', '/0', '/1'];
 export class NaiveStore {
   index = 0;
   nodes = new Map<string, NaiveNode>(roots.map((path) => [path, emptyDirectory(0)]));
-  past: HistoryEntry[] = [];
+  history: HistoryEntry[] = [];
   watchers: NaiveWatcher[] = [];
   readonly #historyMax: number;
 
@@ -35,7 +35,7 @@ export class NaiveStore {
     this.#historyMax = historyMax;
   }
 
-  apply(command: WriteCommand): NaiveAnswer {
+  apply(command: WriteCommand): NaiveResult {
     const outcome = this.#write(command);
     if ('code' in outcome) return { ok: false, error: { ...outcome, index: this.index } };
     this.#publish(outcome);
@@ -59,7 +59,7 @@ export class NaiveStore {
     }
   }
 
-  get(path: string, recursive: boolean): NaiveAnswer {
+  get(path: string, recursive: boolean): NaiveResult {
     const node = this.nodes.get(path);
     if (node === undefined) {
       return { ok: false, error: { ...this.#explainMissing(path), index: this.index } };
@@ -79,8 +79,8 @@ export class NaiveStore {
     const since = options.since === 0 ? this.index + 1 : options.since;
     const oldest = Math.max(1, this.index - this.#historyMax + 1);
     if (since < oldest) return `the requested history has been cleared [${oldest}/${since}]`;
-    const watcher: NaiveWatcher = { path, ...options, since, heard: [], open: true };
-    for (const entry of this.past) deliver(watcher, entry);
+    const watcher: NaiveWatcher = { path, ...options, since, received: [], open: true };
+    for (const entry of this.history) deliver(watcher, entry);
     this.watchers.push(watcher);
     return watcher;
   }
@@ -89,7 +89,7 @@ export class NaiveStore {
     const copy = new NaiveStore(this.#historyMax);
     copy.index = this.index;
     copy.nodes = new Map([...this.nodes].map(([path, node]) => [path, { ...node }]));
-    copy.past = [...this.past];
+    copy.history = [...this.history];
     return copy;
   }
 
@@ -195,7 +195,7 @@ export class NaiveStore {
 
   #publish(entry: HistoryEntry): void {
     this.index += 1;
-    this.past = [...this.past, entry].slice(-this.#historyMax);
+    this.history = [...this.history, entry].slice(-this.#historyMax);
     for (const watcher of this.watchers) deliver(watcher, entry);
   }
 
@@ -260,7 +260,7 @@ function deliver(watcher: NaiveWatcher, { event, removed }: HistoryEntry): void 
   const hidden = isBelow && `/${key.slice(prefix.length)}`.includes('/_');
   if (key !== watchPath && !(isBelow && watcher.recursive && !hidden) && !removed.has(watchPath))
     return;
-  watcher.heard.push(event);
+  watcher.received.push(event);
   if (!watcher.stream) watcher.open = false;
 }
 

@@ -12,7 +12,7 @@ import {
 } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { HistoryFormatError, HistoryReader, renderHistory, writeHistory } from '@corral/checker';
-import type { History, HistoryFile, Meta } from '@corral/checker';
+import type { History, HistoryFile, HistoryMetadata } from '@corral/checker';
 import { ClusterError, errorMessage } from '@corral/kit';
 import { readLines } from './lines.js';
 import type { Judgement } from './verdict.js';
@@ -66,7 +66,7 @@ export function writeFolder(
   run: {
     readonly history: History;
     readonly judgement: Judgement;
-    readonly meta: Meta;
+    readonly meta: HistoryMetadata;
     /** One command line. */
     readonly repeat: string;
   },

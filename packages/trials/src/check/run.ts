@@ -1,7 +1,7 @@
 // A check of a live cluster: clients at work, one fault after another with time to heal, and at the end,
 // however it came, a whole cluster and all that clients were told.
 import type { History } from '@corral/checker';
-import { ClusterError, errorMessage, isCode, systemClock } from '@corral/kit';
+import { ClusterError, errorMessage, hasErrorCode, systemClock } from '@corral/kit';
 import type { CheckedCluster } from './checked-cluster.js';
 import { fromZero } from './histories.js';
 import { joinHistories } from './histories.js';
@@ -54,7 +54,7 @@ export async function runCheck(
     await loads.each((load) => load.progress(clients, recoveryMs)).catch(note);
   }
   // A cluster that did not recover had its time.
-  const isLost = isCode(trouble, 'E_TIMEOUT');
+  const isLost = hasErrorCode(trouble, 'E_TIMEOUT');
   await loads.each((load) => load.stop(isLost ? lastReadsMs : recoveryMs)).catch(note);
   if (!isLost) await cluster.waitFor.converged({ within: recoveryMs, api }).catch(note);
   const ms = Math.round(systemClock.now() - healed);

@@ -1,7 +1,7 @@
 // What a history proves, in figures: the one judgement behind `corral check`, its report and the
 // matchers for tests.
 import {
-  changesOf,
+  acknowledgedChanges,
   checkHistory,
   checkLocks,
   checkWatch,
@@ -42,7 +42,8 @@ export function judge(history: History): Judgement {
   const linearizable = checkHistory(history);
   const { lost, unread } = lookBack(history);
   const { watchers, holds } = history;
-  const watch = watchers && checkWatch(watchers, changesOf(history), { transactions: true });
+  const watch =
+    watchers && checkWatch(watchers, acknowledgedChanges(history), { transactions: true });
   const locks = holds && checkLocks(history);
   const isBad =
     lost.length > 0 || [linearizable, watch, locks].some((one) => one?.kind === 'violation');

@@ -4,7 +4,7 @@ import { randomInt } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import type { History } from '@corral/checker';
-import { ClusterError, milliseconds } from '@corral/kit';
+import { ClusterError, toMilliseconds } from '@corral/kit';
 import type { Duration } from '@corral/kit';
 import { expect, test as base } from 'vitest';
 import { writeFolder } from './folder.js';
@@ -77,10 +77,10 @@ expect.extend({
   toHaveWriteGapBelow(received: History, limit: Duration): Answer {
     const wanted = `free of write gaps of ${limit} or longer`;
     const judged = expectation(wanted, ({ gap }) => {
-      if (gap === undefined || gap.milliseconds < milliseconds(limit)) return undefined;
+      if (gap === undefined || gap.milliseconds < toMilliseconds(limit)) return undefined;
       const during = gap.fault === undefined ? '' : `, during ${gap.fault.text}`;
       const { couldBeQuicker } = received as HistoryOfStore;
-      const advice = quickerWay(milliseconds(limit), couldBeQuicker, lostMsMax);
+      const advice = quickerWay(toMilliseconds(limit), couldBeQuicker, lostMsMax);
       return `no write was acknowledged for ${Math.round(gap.milliseconds)} ms${during}${advice}`;
     });
     return judged.call(this, received);

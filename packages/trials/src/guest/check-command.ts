@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { accessSync, closeSync, constants, openSync, readSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { ClusterError, shellWord } from '@corral/kit';
+import { ClusterError, shellQuote } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import type { CommandOptions } from './command.js';
 
@@ -43,12 +43,12 @@ function troubleOf(
   try {
     accessSync(file, constants.X_OK);
   } catch {
-    return { why: `${word} is not executable`, remedy: `chmod +x ${shellWord(word)}` };
+    return { why: `${word} is not executable`, remedy: `chmod +x ${shellQuote(word)}` };
   }
   if (!/^#!.*\r(\n|$)/.test(beginningOf(file))) return undefined;
   return {
     why: `the first line of ${word} ends with CR (Windows line endings), so its interpreter cannot be found`,
-    remedy: `sed -i 's/\\r$//' ${shellWord(word)}`,
+    remedy: `sed -i 's/\\r$//' ${shellQuote(word)}`,
   };
 }
 
@@ -62,10 +62,10 @@ function withBlanks(
     .map((end) => command.slice(0, end))
     .find((start) => isFile(resolve(folder, start)));
   if (path === undefined) return undefined;
-  const quoted = `${shellWord(path.includes('/') ? path : `./${path}`)}${command.slice(path.length)}`;
+  const quoted = `${shellQuote(path.includes('/') ? path : `./${path}`)}${command.slice(path.length)}`;
   return {
     why: 'a path with spaces needs quotes inside the value',
-    remedy: `--nemesis ${/["$`\\!]/.test(quoted) ? shellWord(quoted) : `"${quoted}"`}`,
+    remedy: `--nemesis ${/["$`\\!]/.test(quoted) ? shellQuote(quoted) : `"${quoted}"`}`,
   };
 }
 

@@ -1,7 +1,7 @@
 // Faults that the user's own command causes, told to it by what etcd and Jepsen users know: `start` and `stop`.
 import { relative, resolve } from 'node:path';
 import type { Mark } from '@corral/checker';
-import { ClusterError, isCode, seededPrng, systemClock } from '@corral/kit';
+import { ClusterError, hasErrorCode, seededPrng, systemClock } from '@corral/kit';
 import { healthyText } from '../check/nemesis.js';
 import type { Play } from '../check/nemesis.js';
 import type { CheckOptions } from '../check/options.js';
@@ -120,7 +120,7 @@ export class OwnNemesis {
     try {
       return await this.#world.waitFor.healthy({ within: recoveryMs });
     } catch (cause) {
-      if (!isCode(cause, 'E_TIMEOUT')) throw cause;
+      if (!hasErrorCode(cause, 'E_TIMEOUT')) throw cause;
       const { nodes } = await this.#world.look();
       const missing = nodes
         .filter(({ raft }) => raft === null)

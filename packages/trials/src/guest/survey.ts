@@ -1,6 +1,6 @@
 // Finds out by reading alone which servers are at the endpoints of a cluster that is not ours.
-import { Connections, whyWithoutV2 } from '@corral/etcd-client';
-import type { HttpAnswer } from '@corral/etcd-client';
+import { Connections, explainMissingV2 } from '@corral/etcd-client';
+import type { HttpResponse } from '@corral/etcd-client';
 import { ClusterError, errorMessage } from '@corral/kit';
 import type { StoreAccess } from '../store/store-api.js';
 import type { ApiName } from '../store/store-apis.js';
@@ -51,7 +51,7 @@ async function lookAt(url: string, access: StoreAccess): Promise<Found | string>
     const proxy = await get(connections, url, '/v2/config/local/proxy');
     const isProxy = !(proxy instanceof Error) && proxy.status === 200;
     const [v2, v3] = await Promise.all([serves('v2', url, access), serves('v3', url, access)]);
-    const why = typeof v2 === 'string' ? await whyWithoutV2(connections, url) : undefined;
+    const why = typeof v2 === 'string' ? await explainMissingV2(connections, url) : undefined;
     return { url, version, isProxy, apis: { v2: why ?? v2, v3 } };
   } finally {
     connections.close();
@@ -62,7 +62,7 @@ async function get(
   connections: Connections,
   url: string,
   path: string,
-): Promise<HttpAnswer | Error> {
+): Promise<HttpResponse | Error> {
   const asked = await connections.exchange(url, { method: 'GET', path, timeoutMs: answerMs });
   return asked.ok ? asked.answer : asked.failure.error;
 }

@@ -1,6 +1,6 @@
 // Watchers of all that a workload writes. Each goes on at another member now and then, besides the breaks that faults
 // make, and always from the revision behind the last one that it knows of.
-import type { Change, Cleared, Watcher } from '@corral/checker';
+import type { Change, IndexCleared, Watcher } from '@corral/checker';
 import { Etcd3ApiError } from '@corral/etcd-client/v3';
 import type { Etcd3Client } from '@corral/etcd-client/v3';
 import { poll, systemClock } from '@corral/kit';
@@ -65,7 +65,7 @@ class Listener {
   readonly #options: WatchersOptions;
   readonly #prng: Prng;
   readonly #changes: Change[] = [];
-  readonly #cleared: Cleared[] = [];
+  readonly #cleared: IndexCleared[] = [];
   readonly #place: number;
   #end = new AbortController();
   #listening: Promise<void> | undefined;

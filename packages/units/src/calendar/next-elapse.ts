@@ -1,6 +1,6 @@
 // Computes when a calendar expression next elapses. Pure. (systemd.time(7))
 import type { Calendar, Span } from './calendar.js';
-import { instantOf, wallOf } from './zone-time.js';
+import { toInstant, toWallTime } from './zone-time.js';
 
 const dayMs = 86_400_000;
 const hourUs = 3_600_000_000;
@@ -18,11 +18,11 @@ export function nextElapse(
 ): number | undefined {
   const zone = calendar.zone ?? localZone;
   const afterUs = Math.floor(afterMs * 1000);
-  let from = wallOf(afterUs, zone) + 1;
+  let from = toWallTime(afterUs, zone) + 1;
   for (;;) {
     const wallUs = nextWallTime(calendar, from);
     if (wallUs === undefined) return undefined;
-    const instant = instantOf(wallUs, zone, afterUs);
+    const instant = toInstant(wallUs, zone, afterUs);
     if (instant !== undefined) return instant / 1000;
     // A clock change skipped this wall time. Clocks change on full minutes, so try the next minute.
     from = (Math.floor(wallUs / minuteUs) + 1) * minuteUs;

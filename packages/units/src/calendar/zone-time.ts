@@ -1,10 +1,10 @@
 // Converts between instants and wall-clock times in a time zone. Both are in microseconds since the
 // Unix epoch. A wall-clock time is encoded as if it were UTC.
-import { linkAt, resolveBelow } from '../files/rooted.js';
+import { readLinkTarget, resolveInRoot } from '../files/rooted.js';
 
 const formats = new Map<string, Intl.DateTimeFormat>();
 
-export function wallOf(instantUs: number, zone: string): number {
+export function toWallTime(instantUs: number, zone: string): number {
   return instantUs + offsetUs(instantUs, zone);
 }
 
@@ -12,11 +12,11 @@ export function wallOf(instantUs: number, zone: string): number {
  * Returns the first instant after `afterUs` at which the clock shows `wallUs`, which can occur
  * twice. Returns undefined if there is none, as in the hour that daylight saving time skips.
  */
-export function instantOf(wallUs: number, zone: string, afterUs: number): number | undefined {
+export function toInstant(wallUs: number, zone: string, afterUs: number): number | undefined {
   const dayUs = 86_400_000_000;
   const candidates = [wallUs - dayUs, wallUs + dayUs]
     .map((nearbyUs) => wallUs - offsetUs(nearbyUs, zone))
-    .filter((instant) => wallOf(instant, zone) === wallUs)
+    .filter((instant) => toWallTime(instant, zone) === wallUs)
     .sort((a, b) => a - b);
   return candidates.find((instant) => instant > afterUs);
 }
@@ -76,7 +76,7 @@ export function localZone(root: string): string {
 
 function readLocaltimeLink(root: string): string | undefined {
   try {
-    return linkAt(resolveBelow(root, '/etc/localtime', { followLast: false }));
+    return readLinkTarget(resolveInRoot(root, '/etc/localtime', { followLast: false }));
   } catch {
     // /etc itself is a symlink loop.
     return undefined;

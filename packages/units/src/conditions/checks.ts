@@ -10,15 +10,15 @@ import {
   statSync,
 } from 'node:fs';
 import { availableParallelism, release, totalmem } from 'node:os';
-import { matchesBelow, patternOf } from '../files/glob.js';
+import { globMatchesInRoot, globToRegExp } from '../files/glob.js';
 import { readNodeFile } from '../files/limited.js';
-import { isThere, resolveBelow } from '../files/rooted.js';
+import { pathExists, resolveInRoot } from '../files/rooted.js';
 import { parseBoolean } from '../files/unit-file.js';
 import { isFirstBoot } from './first-boot.js';
 
 type CheckInput = {
   /** The host path of `subject`, if `subject` is a path. */
-  readonly place: string;
+  readonly hostPath: string;
   readonly subject: string;
   readonly root: string;
   readonly hostname: string;
@@ -26,12 +26,12 @@ type CheckInput = {
 type Check = {
   readonly holds: (input: CheckInput) => boolean;
   /** Describes the outcome for a message. `verb` is "is" or "is not". */
-  readonly says: (subject: string, verb: string) => string;
+  readonly describe: (subject: string, verb: string) => string;
 };
 
 /** Keyed by the option name without its Condition or Assert prefix. */
 export const checks: ReadonlyMap<string, Check> = new Map<string, Check>([
-  ['PathExists', pathCheck('there', isThere)],
+  ['PathExists', pathCheck('there', pathExists)],
   ['PathExistsGlob', pathCheck('there', (_, { root, subject }) => matchesGlob(root, subject))],
   ['PathIsDirectory', pathCheck('a directory', (hostPath) => statSync(hostPath).isDirectory())],
   ['PathIsSymbolicLink', pathCheck('a symbolic link', (_, input) => isSymlink(input))],
@@ -89,7 +89,7 @@ export const checks: ReadonlyMap<string, Check> = new Map<string, Check>([
 ]);
 
 /** Checks that systemd supports, but that cannot be evaluated on a process node. */
-export const uncheckable: ReadonlySet<string> = new Set(
+export const unsupportedChecks: ReadonlySet<string> = new Set(
   'NeedsUpdate Version CPUFeature Credential Firmware Null'.split(' '),
 );
 
@@ -98,8 +98,8 @@ function pathCheck(
   holds: (hostPath: string, input: CheckInput) => boolean,
 ): Check {
   return {
-    holds: (input) => holds(input.place, input),
-    says: (subject, verb) => `${subject} ${verb} ${description}`,
+    holds: (input) => holds(input.hostPath, input),
+    describe: (subject, verb) => `${subject} ${verb} ${description}`,
   };
 }
 
@@ -109,7 +109,7 @@ function valueCheck(
 ): Check {
   return {
     holds: (input) => holds(input.subject, input),
-    says: (subject, verb) => `${description} ${verb} ${subject}`,
+    describe: (subject, verb) => `${description} ${verb} ${subject}`,
   };
 }
 
@@ -117,7 +117,7 @@ function valueCheck(
 function booleanCheck(noun: string, description: string, isTrue: (root: string) => boolean): Check {
   return {
     holds: ({ subject, root }) => parseBoolean(subject) === isTrue(root),
-    says: (subject, verb) =>
+    describe: (subject, verb) =>
       `${noun} ${(verb === 'is') === parseBoolean(subject) ? 'is' : 'is not'} ${description}`,
   };
 }
@@ -126,17 +126,20 @@ function booleanCheck(noun: string, description: string, isTrue: (root: string) 
  * Whether `path` is in a directory of programs or their support files. These come from the host if
  * the node lacks them.
  */
-export function isOfMachine(path: string): boolean {
+export function isHostSystemPath(path: string): boolean {
   return /^\/(usr|bin|sbin|lib\w*)\//.test(path);
 }
 
 function matchesGlob(root: string, pattern: string): boolean {
-  return matchesBelow(root, pattern) || (isOfMachine(pattern) && matchesBelow('/', pattern));
+  return (
+    globMatchesInRoot(root, pattern) ||
+    (isHostSystemPath(pattern) && globMatchesInRoot('/', pattern))
+  );
 }
 
 function isSymlink({ root, subject }: CheckInput): boolean {
-  const nodePath = resolveBelow(root, subject, { followLast: false });
-  const hostPath = isThere(nodePath) || !isOfMachine(subject) ? nodePath : subject;
+  const nodePath = resolveInRoot(root, subject, { followLast: false });
+  const hostPath = pathExists(nodePath) || !isHostSystemPath(subject) ? nodePath : subject;
   return lstatSync(hostPath).isSymbolicLink();
 }
 
@@ -158,7 +161,7 @@ function hasKernelArgument(subject: string): boolean {
 /** A machine that reports no AC adapter counts as being on AC power. */
 function isOnAcPower(): boolean {
   const dir = '/sys/class/power_supply';
-  if (!isThere(dir)) return true;
+  if (!pathExists(dir)) return true;
   const read = (name: string, file: string): string =>
     readFileSync(`${dir}/${name}/${file}`, 'utf8').trim();
   const adapters = readdirSync(dir).filter((name) => read(name, 'type') === 'Mains');
@@ -188,7 +191,7 @@ function isModuleLoaded(name: string): boolean {
 function matchesVersion(version: string, text: string): boolean {
   return text.split(/\s+(?=[<>=!*\w])/).every((comparison) => {
     const [, operator = '', expected = ''] = /^(<=|>=|<|>|==?|!=)?\s*(.*)$/.exec(comparison) ?? [];
-    if (operator === '') return patternOf(expected).test(version);
+    if (operator === '') return globToRegExp(expected).test(version);
     const order = new Intl.Collator('en', { numeric: true }).compare(version, expected);
     return satisfiesOperator(order, operator);
   });
@@ -225,7 +228,7 @@ function parseBytes(text: string): number {
 /** `text` lists comparisons such as "ID=coreos" or "VERSION_ID>=12". All of them must hold. */
 function matchesOsRelease(text: string, root: string): boolean {
   const hostPath = ['/etc/os-release', '/usr/lib/os-release']
-    .map((path) => resolveBelow(root, path))
+    .map((path) => resolveInRoot(root, path))
     .find((path) => existsSync(path));
   if (hostPath === undefined) return false;
   const lines = readNodeFile(hostPath, 'os-release').toString().split('\n');

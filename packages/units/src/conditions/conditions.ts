@@ -1,11 +1,11 @@
 // Evaluates a unit's Condition… and Assert… options against the node's root directory.
 // (systemd.unit(5), CONDITIONS AND ASSERTS)
-import { isThere, resolveBelow } from '../files/rooted.js';
+import { pathExists, resolveInRoot } from '../files/rooted.js';
 import { expandSpecifiers } from '../files/specifiers.js';
 import type { SpecifierValues } from '../files/specifiers.js';
 import { UnitError } from '../files/unit-file.js';
 import type { Assignment, Unit } from '../files/unit-file.js';
-import { checks, isOfMachine, uncheckable } from './checks.js';
+import { checks, isHostSystemPath, unsupportedChecks } from './checks.js';
 
 export type CheckContext = {
   readonly root: string;
@@ -19,14 +19,14 @@ const shippedUnitDir = '/usr/lib/systemd/system/';
  * negates a check. Among the checks prefixed with "|", one passing is enough. Throws UnitError
  * E_UNIT_UNSUPPORTED if the outcome depends on a check that a process node cannot evaluate.
  */
-export function unmetCheck(
+export function findUnmetCheck(
   unit: Unit,
   kind: 'Condition' | 'Assert',
   context: CheckContext,
 ): string | undefined {
   let firstUnmetTrigger: string | UnitError | undefined;
   let isAnyTriggerMet = false;
-  const isKnown = (name: string): boolean => checks.has(name) || uncheckable.has(name);
+  const isKnown = (name: string): boolean => checks.has(name) || unsupportedChecks.has(name);
   const keys = new Set(unit.assignments.map(({ key }) => key));
   for (const key of keys) {
     if (!key.startsWith(kind) || !isKnown(key.slice(kind.length))) continue;
@@ -63,11 +63,13 @@ function evaluateAssignment(
   const subject = expandSpecifiers(text, { ...specifiers, unit }, `${file}:${line}`);
   const isNegated = flags.includes('!');
   const isShippedUnit = file.startsWith(shippedUnitDir);
-  const hostPath = isShippedUnit ? resolveBelow(root, subject) : placeOf(subject, root);
+  const hostPath = isShippedUnit
+    ? resolveInRoot(root, subject)
+    : resolveWithHostFallback(subject, root);
   const { hostname } = specifiers;
-  const holds = tryCheck(() => check.holds({ place: hostPath, subject, root, hostname }));
+  const holds = tryCheck(() => check.holds({ hostPath, subject, root, hostname }));
   if (holds !== isNegated) return undefined;
-  const description = check.says(subject, isNegated ? 'is' : 'is not');
+  const description = check.describe(subject, isNegated ? 'is' : 'is not');
   return isShippedUnit
     ? `${description}: this component is not available on the node`
     : `${description}, so ${key}= is not met (${file}:${line})`;
@@ -82,9 +84,9 @@ export function isShipped({ assignments }: Unit): boolean {
  * Resolves `path` under `root`. A system path that the node lacks falls back to the host, which
  * provides the node's programs.
  */
-export function placeOf(path: string, root: string): string {
-  const nodePath = resolveBelow(root, path);
-  return isThere(nodePath) || !isOfMachine(path) ? nodePath : path;
+export function resolveWithHostFallback(path: string, root: string): string {
+  const nodePath = resolveInRoot(root, path);
+  return pathExists(nodePath) || !isHostSystemPath(path) ? nodePath : path;
 }
 
 function tryCheck(check: () => boolean): boolean {

@@ -2,25 +2,25 @@
 // that programs can check it.
 import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { isThere, resolveBelow } from '../files/rooted.js';
+import { pathExists, resolveInRoot } from '../files/rooted.js';
 
 const firstBootFlagPath = '/run/systemd/first-boot';
 const bootedMarkerPath = '/var/lib/systemd/booted';
 const etcdDataDir = '/var/lib/etcd2';
 
 /** Call this once per boot. An interrupted first boot still counts as the first. */
-export function noteBoot(root: string): void {
-  const flagFile = resolveBelow(root, firstBootFlagPath);
-  const markerFile = resolveBelow(root, bootedMarkerPath);
+export function recordBoot(root: string): void {
+  const flagFile = resolveInRoot(root, firstBootFlagPath);
+  const markerFile = resolveInRoot(root, bootedMarkerPath);
   // Roots created by older versions have no marker, but they do have etcd data.
-  const isFirst = !isThere(markerFile) && !hasContent(resolveBelow(root, etcdDataDir));
-  if (!isThere(markerFile)) touch(markerFile);
+  const isFirst = !pathExists(markerFile) && !hasContent(resolveInRoot(root, etcdDataDir));
+  if (!pathExists(markerFile)) touch(markerFile);
   if (isFirst) touch(flagFile);
   else rmSync(flagFile, { force: true });
 }
 
 export function isFirstBoot(root: string): boolean {
-  return isThere(resolveBelow(root, firstBootFlagPath));
+  return pathExists(resolveInRoot(root, firstBootFlagPath));
 }
 
 function touch(path: string): void {
@@ -29,5 +29,5 @@ function touch(path: string): void {
 }
 
 function hasContent(dir: string): boolean {
-  return isThere(dir) && readdirSync(dir).length > 0;
+  return pathExists(dir) && readdirSync(dir).length > 0;
 }

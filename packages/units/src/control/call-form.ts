@@ -1,7 +1,7 @@
 // The wire format of calls between a node's programs and its unit manager. A request is {"call",
 // "words"}, and each response line is {"value"} or {"error"}. The format must not change, because
 // running nodes and node systems may be of another version.
-import type { AnswerLine, Call, CallForm } from '@corral/kit';
+import type { ResponseLine, Call, CallCodec } from '@corral/kit';
 
 /** The parameter names for each call's positional arguments (`words`), in order. */
 const paramNamesByCall = new Map<string, readonly string[]>([
@@ -20,7 +20,7 @@ type WireResponse = {
 };
 
 /** `method` names the call whose responses will be read. */
-export function callForm(method?: string): CallForm {
+export function callForm(method?: string): CallCodec {
   return {
     writeCall({ method: call, params }): WireRequest {
       if (Array.isArray(params['units'])) return { call, words: params['units'] };
@@ -43,7 +43,7 @@ export function callForm(method?: string): CallForm {
       if (line.kind === 'result') return { value: line.result ?? undefined };
       return { error: { code: line.code, message: line.message } };
     },
-    readLine(json): AnswerLine {
+    readLine(json): ResponseLine {
       const { value, error } = json as WireResponse;
       if (error !== undefined) return { kind: 'error', ...error, remedies: [], details: {} };
       if (method === watchCall) return { kind: 'event', event: value };

@@ -25,7 +25,7 @@ type LogChunk = {
 
 const chunkBytesMax = 256 * 1024;
 
-export function logsIn(dir: string): UnitLogs {
+export function openUnitLogs(dir: string): UnitLogs {
   return {
     names: () =>
       new Promise((resolve) => {

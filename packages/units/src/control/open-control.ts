@@ -3,10 +3,10 @@
 import { existsSync } from 'node:fs';
 import { CallError, errorMessage, sendCall, systemErrorCode } from '@corral/kit';
 import type { Call } from '@corral/kit';
-import type { Lasting } from '../files/enable.js';
+import type { Persistence } from '../files/enable.js';
 import { UnitError } from '../files/unit-file.js';
 import type { UnitErrorCode } from '../files/unit-file.js';
-import { systemctlUnits } from '../manager/systemctl.js';
+import { systemctlUnitManager } from '../manager/systemctl.js';
 import type { UnitManager, UnitStatus } from '../manager/unit-manager.js';
 import { callForm, watchCall } from './call-form.js';
 import type { NodeControl } from './node-control.js';
@@ -21,13 +21,13 @@ export const controlSocket = '/run/corral/units/socket';
  * Returns the unit manager of the node that this program runs on, given the program's
  * `environment`. Sends nothing before the first method call.
  */
-export function unitsOfThisNode(environment: Environment): UnitManager {
-  const path = findControl(environment);
-  return path === undefined ? systemctlUnits() : openControl(path).units;
+export function localUnitManager(environment: Environment): UnitManager {
+  const path = findControlSocket(environment);
+  return path === undefined ? systemctlUnitManager() : openControl(path).units;
 }
 
 /** Returns undefined if the machine or node runs systemd. */
-export function findControl(environment: Environment): string | undefined {
+export function findControlSocket(environment: Environment): string | undefined {
   const configuredPath = environment[controlVariable];
   if (configuredPath !== undefined && configuredPath !== '') return configuredPath;
   return existsSync(controlSocket) ? controlSocket : undefined;
@@ -86,7 +86,7 @@ export function openControl(path: string): NodeControl {
   };
 }
 
-function formatPersistence({ runtime }: Lasting): string {
+function formatPersistence({ runtime }: Persistence): string {
   return runtime ? 'runtime' : 'persistent';
 }
 

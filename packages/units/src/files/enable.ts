@@ -3,12 +3,12 @@
 import { mkdirSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { loadUnit } from './load.js';
-import { isFileName, isThere, linkAt, resolveBelow } from './rooted.js';
+import { isFileName, pathExists, readLinkTarget, resolveInRoot } from './rooted.js';
 import { expandSpecifiers } from './specifiers.js';
 import type { Unit } from './unit-file.js';
 
 /** Selects where links go: under /run if `runtime` is set, otherwise under /etc. */
-export type Lasting = { readonly runtime: boolean };
+export type Persistence = { readonly runtime: boolean };
 
 /** A link that was created or, if `target` is absent, removed. */
 export type LinkChange = { readonly link: string; readonly target?: string };
@@ -31,14 +31,14 @@ export type EnableResult =
 export function enableUnit(
   root: string,
   name: string,
-  persistence: Lasting,
+  persistence: Persistence,
   seen: ReadonlySet<string> = new Set(),
 ): EnableResult {
   const loaded = loadUnit(root, name);
   if (loaded.kind === 'masked') return { kind: 'skipped', reason: `${name} is masked` };
   if (loaded.kind === 'not-found') return { kind: 'skipped', reason: `unit ${name} not found` };
   const { unit, path: source } = loaded;
-  const dir = linkFolder(persistence);
+  const dir = linkDir(persistence);
   const wantedLinks: string[] = [];
   const installNames = (key: string): readonly string[] =>
     unit
@@ -90,8 +90,8 @@ function expandName(text: string, unit: string): string {
 
 /** Returns false if the link already exists with this target. */
 export function makeLink(root: string, link: string, target: string): boolean {
-  const hostPath = resolveBelow(root, link, { followLast: false });
-  if (linkAt(hostPath) === target) return false;
+  const hostPath = resolveInRoot(root, link, { followLast: false });
+  if (readLinkTarget(hostPath) === target) return false;
   mkdirSync(dirname(hostPath), { recursive: true });
   rmSync(hostPath, { force: true });
   symlinkSync(target, hostPath);
@@ -99,20 +99,28 @@ export function makeLink(root: string, link: string, target: string): boolean {
 }
 
 /** Removes all links to the unit except a mask, regardless of who created them. Returns their paths. */
-export function disableUnit(root: string, name: string, persistence: Lasting): readonly string[] {
-  const links = linksTo(root, name, persistence);
-  for (const link of links) rmSync(resolveBelow(root, link, { followLast: false }));
+export function disableUnit(
+  root: string,
+  name: string,
+  persistence: Persistence,
+): readonly string[] {
+  const links = findLinksTo(root, name, persistence);
+  for (const link of links) rmSync(resolveInRoot(root, link, { followLast: false }));
   return links;
 }
 
 /** Returns the sorted paths of the links to the unit, excluding a mask. */
-export function linksTo(root: string, name: string, persistence: Lasting): readonly string[] {
-  const dir = linkFolder(persistence);
-  const hostPath = resolveBelow(root, dir);
-  if (!isThere(hostPath)) return [];
+export function findLinksTo(
+  root: string,
+  name: string,
+  persistence: Persistence,
+): readonly string[] {
+  const dir = linkDir(persistence);
+  const hostPath = resolveInRoot(root, dir);
+  if (!pathExists(hostPath)) return [];
   const links = readdirSync(hostPath, { withFileTypes: true, recursive: true }).flatMap((entry) => {
     const path = join(entry.parentPath, entry.name);
-    const target = linkAt(path);
+    const target = readLinkTarget(path);
     if (target === undefined || target === '/dev/null') return [];
     if (entry.name !== name && basename(target) !== name) return [];
     return [join(dir, path.slice(hostPath.length))];
@@ -120,6 +128,6 @@ export function linksTo(root: string, name: string, persistence: Lasting): reado
   return links.sort();
 }
 
-export function linkFolder({ runtime }: Lasting): string {
+export function linkDir({ runtime }: Persistence): string {
   return `${runtime ? '/run' : '/etc'}/systemd/system`;
 }

@@ -1,9 +1,9 @@
 // Lists and modifies the unit files under a root directory, as systemctl(1) does.
 import { lstatSync, readdirSync, rmSync } from 'node:fs';
-import { disableUnit, enableUnit, linkFolder, linksTo, makeLink } from './enable.js';
-import type { Lasting, LinkChange } from './enable.js';
-import { filesOfUnit, loadUnit, readText, searchPath } from './load.js';
-import { isThere, linkAt, resolveBelow } from './rooted.js';
+import { disableUnit, enableUnit, linkDir, findLinksTo, makeLink } from './enable.js';
+import type { Persistence, LinkChange } from './enable.js';
+import { findUnitFiles, loadUnit, readText, searchPath } from './load.js';
+import { pathExists, readLinkTarget, resolveInRoot } from './rooted.js';
 import { UnitError } from './unit-file.js';
 import type { Unit } from './unit-file.js';
 import { checkUnitName, isUnitName } from './unit-name.js';
@@ -22,10 +22,10 @@ export type UnitFileState =
 
 /** The unit file commands of systemctl(1). All methods throw UnitError. */
 export interface UnitFiles {
-  enable(unit: string, persistence: Lasting): Promise<readonly LinkChange[]>;
-  disable(unit: string, persistence: Lasting): Promise<readonly LinkChange[]>;
-  mask(unit: string, persistence: Lasting): Promise<readonly LinkChange[]>;
-  unmask(unit: string, persistence: Lasting): Promise<readonly LinkChange[]>;
+  enable(unit: string, persistence: Persistence): Promise<readonly LinkChange[]>;
+  disable(unit: string, persistence: Persistence): Promise<readonly LinkChange[]>;
+  mask(unit: string, persistence: Persistence): Promise<readonly LinkChange[]>;
+  unmask(unit: string, persistence: Persistence): Promise<readonly LinkChange[]>;
   /** Lists all installed unit files, sorted by name. */
   list(): Promise<readonly { readonly name: string; readonly state: UnitFileState }[]>;
   /** Returns undefined if the unit has no file. */
@@ -36,10 +36,10 @@ export interface UnitFiles {
 
 const maskTarget = '/dev/null';
 
-export function filesBelow(root: string): UnitFiles {
+export function openUnitFiles(root: string): UnitFiles {
   const withNameCheck =
-    <T>(operation: (unit: string, persistence: Lasting) => T) =>
-    (unit: string, persistence: Lasting): Promise<T> =>
+    <T>(operation: (unit: string, persistence: Persistence) => T) =>
+    (unit: string, persistence: Persistence): Promise<T> =>
       new Promise((resolve) => {
         checkUnitName(unit);
         resolve(operation(unit, persistence));
@@ -61,46 +61,49 @@ export function filesBelow(root: string): UnitFiles {
   };
 }
 
-function enable(root: string, unit: string, persistence: Lasting): readonly LinkChange[] {
+function enable(root: string, unit: string, persistence: Persistence): readonly LinkChange[] {
   requireFile(root, unit);
   const result = enableUnit(root, unit, persistence);
   if (result.kind === 'enabled') return result.made;
-  throw new UnitError('E_UNIT_FILE', `Unit file ${filesOfUnit(root, unit)[0] ?? unit} is masked.`);
+  throw new UnitError(
+    'E_UNIT_FILE',
+    `Unit file ${findUnitFiles(root, unit)[0] ?? unit} is masked.`,
+  );
 }
 
 function requireFile(root: string, unit: string): void {
-  if (filesOfUnit(root, unit).length > 0) return;
+  if (findUnitFiles(root, unit).length > 0) return;
   throw new UnitError('E_UNIT_FILE', `Unit file ${unit} does not exist.`);
 }
 
-function mask(root: string, unit: string, persistence: Lasting): readonly LinkChange[] {
-  const link = `${linkFolder(persistence)}/${unit}`;
-  const hostPath = resolveBelow(root, link, { followLast: false });
-  if (isThere(hostPath) && linkAt(hostPath) !== maskTarget) {
+function mask(root: string, unit: string, persistence: Persistence): readonly LinkChange[] {
+  const link = `${linkDir(persistence)}/${unit}`;
+  const hostPath = resolveInRoot(root, link, { followLast: false });
+  if (pathExists(hostPath) && readLinkTarget(hostPath) !== maskTarget) {
     throw new UnitError('E_UNIT_FILE', `File ${link} already exists.`);
   }
   return makeLink(root, link, maskTarget) ? [{ link, target: maskTarget }] : [];
 }
 
-function unmask(root: string, unit: string, persistence: Lasting): readonly LinkChange[] {
-  const link = `${linkFolder(persistence)}/${unit}`;
-  const hostPath = resolveBelow(root, link, { followLast: false });
-  if (linkAt(hostPath) !== maskTarget) return [];
+function unmask(root: string, unit: string, persistence: Persistence): readonly LinkChange[] {
+  const link = `${linkDir(persistence)}/${unit}`;
+  const hostPath = resolveInRoot(root, link, { followLast: false });
+  if (readLinkTarget(hostPath) !== maskTarget) return [];
   rmSync(hostPath);
   return [{ link }];
 }
 
 /** Implements `UnitFiles.stateOf`. (systemctl(1), is-enabled) */
 function readFileState(root: string, unit: string): UnitFileState | undefined {
-  const [path] = filesOfUnit(root, unit);
+  const [path] = findUnitFiles(root, unit);
   if (path === undefined) return undefined;
   const isTransient = path.startsWith('/run/');
-  if (linkAt(resolveBelow(root, path, { followLast: false })) === maskTarget) {
+  if (readLinkTarget(resolveInRoot(root, path, { followLast: false })) === maskTarget) {
     return isTransient ? 'masked-runtime' : 'masked';
   }
   for (const runtime of [false, true]) {
-    const directLink = `${linkFolder({ runtime })}/${unit}`;
-    const links = linksTo(root, unit, { runtime });
+    const directLink = `${linkDir({ runtime })}/${unit}`;
+    const links = findLinksTo(root, unit, { runtime });
     if (links.some((link) => link !== directLink)) return runtime ? 'enabled-runtime' : 'enabled';
     if (links.length > 0) return runtime ? 'linked-runtime' : 'linked';
   }
@@ -125,11 +128,11 @@ function readUnitTexts(
   root: string,
   unit: string,
 ): readonly { readonly path: string; readonly text: string }[] {
-  return filesOfUnit(root, unit).map((path) => {
-    const hostPath = resolveBelow(root, path);
+  return findUnitFiles(root, unit).map((path) => {
+    const hostPath = resolveInRoot(root, path);
     return {
       path,
-      text: isThere(hostPath) && lstatSync(hostPath).isFile() ? readText(hostPath, path) : '',
+      text: pathExists(hostPath) && lstatSync(hostPath).isFile() ? readText(hostPath, path) : '',
     };
   });
 }
@@ -137,8 +140,8 @@ function readUnitTexts(
 function installedUnits(root: string): readonly string[] {
   const names = new Set<string>();
   for (const path of searchPath) {
-    const dir = resolveBelow(root, path);
-    if (!isThere(dir) || !lstatSync(dir).isDirectory()) continue;
+    const dir = resolveInRoot(root, path);
+    if (!pathExists(dir) || !lstatSync(dir).isDirectory()) continue;
     for (const entry of readdirSync(dir, { withFileTypes: true })) {
       if (!entry.isDirectory() && isUnitName(entry.name)) names.add(entry.name);
     }

@@ -1,12 +1,12 @@
 // Matches glob patterns against the paths under a root directory. (glob(7))
 import { readdirSync } from 'node:fs';
-import { isThere, resolveBelow } from './rooted.js';
+import { pathExists, resolveInRoot } from './rooted.js';
 
 /** Whether any path under `root` matches `pattern`. */
-export function matchesBelow(root: string, pattern: string): boolean {
+export function globMatchesInRoot(root: string, pattern: string): boolean {
   const parts = pattern.split('/').filter((part) => part !== '');
   const search = (dir: string, [part, ...rest]: readonly string[]): boolean => {
-    if (part === undefined) return isThere(resolveBelow(root, dir, { followLast: false }));
+    if (part === undefined) return pathExists(resolveInRoot(root, dir, { followLast: false }));
     return matchingNames(root, dir, part).some((name) => search(`${dir}/${name}`, rest));
   };
   return search('', parts);
@@ -14,9 +14,9 @@ export function matchesBelow(root: string, pattern: string): boolean {
 
 function matchingNames(root: string, dir: string, part: string): readonly string[] {
   if (!/[*?[\\]/.test(part)) return [part];
-  const regExp = patternOf(part);
+  const regExp = globToRegExp(part);
   try {
-    const names = readdirSync(resolveBelow(root, dir));
+    const names = readdirSync(resolveInRoot(root, dir));
     return names.filter(
       (name) => regExp.test(name) && name.startsWith('.') === part.startsWith('.'),
     );
@@ -26,7 +26,7 @@ function matchingNames(root: string, dir: string, part: string): readonly string
 }
 
 /** The returned expression must match the entire name. */
-export function patternOf(part: string): RegExp {
+export function globToRegExp(part: string): RegExp {
   return new RegExp(`^${globToRegExpSource(part)}$`, 'su');
 }
 

@@ -4,7 +4,7 @@ import { lstatSync, mkdirSync, readdirSync, readlinkSync, writeFileSync } from '
 import { basename, dirname, extname, join } from 'node:path';
 import { TextEncodingError, decodeText, errorMessage } from '@corral/kit';
 import { readNodeFile } from './limited.js';
-import { isFileName, isThere, linkAt, resolveBelow } from './rooted.js';
+import { isFileName, pathExists, readLinkTarget, resolveInRoot } from './rooted.js';
 import { Unit, UnitError, parseUnitFile } from './unit-file.js';
 
 export type LoadedUnit =
@@ -34,18 +34,18 @@ export function loadUnit(root: string, name: string): LoadedUnit {
 }
 
 function readUnit(root: string, name: string): LoadedUnit {
-  const [mainPath, ...dropInPaths] = filesOfUnit(root, name);
+  const [mainPath, ...dropInPaths] = findUnitFiles(root, name);
   if (mainPath === undefined) return { kind: 'not-found' };
-  if (isMask(resolveBelow(root, mainPath, { followLast: false }))) return { kind: 'masked' };
-  const hostPath = resolveBelow(root, mainPath);
-  if (!isThere(hostPath)) return { kind: 'not-found' };
+  if (isMask(resolveInRoot(root, mainPath, { followLast: false }))) return { kind: 'masked' };
+  const hostPath = resolveInRoot(root, mainPath);
+  if (!pathExists(hostPath)) return { kind: 'not-found' };
   const text = readText(hostPath, mainPath);
   if (text === '') return { kind: 'masked' };
   const ignored: string[] = [];
   const onIgnored = (warning: string): void => void ignored.push(warning);
   const assignments = parseUnitFile(text, mainPath, onIgnored);
   for (const dropIn of dropInPaths) {
-    const dropInText = readText(resolveBelow(root, dropIn), dropIn);
+    const dropInText = readText(resolveInRoot(root, dropIn), dropIn);
     for (const assignment of parseUnitFile(dropInText, dropIn, onIgnored))
       assignments.push(assignment);
   }
@@ -53,7 +53,7 @@ function readUnit(root: string, name: string): LoadedUnit {
 }
 
 /** Returns the path of the unit's main file, followed by its drop-ins in the order in which they apply. */
-export function filesOfUnit(root: string, name: string): readonly string[] {
+export function findUnitFiles(root: string, name: string): readonly string[] {
   if (!isFileName(name)) return [];
   const template = templateName(name);
   const mainPath =
@@ -64,13 +64,13 @@ export function filesOfUnit(root: string, name: string): readonly string[] {
 }
 
 /** Returns the name of the unit that an Alias= link points to. Any other name is returned unchanged. */
-export function realName(root: string, name: string): string {
+export function resolveAlias(root: string, name: string): string {
   if (!isFileName(name)) return name;
   const mainPath = findInSearchPath(root, name);
   const link =
     mainPath === undefined
       ? undefined
-      : linkAt(resolveBelow(root, mainPath, { followLast: false }));
+      : readLinkTarget(resolveInRoot(root, mainPath, { followLast: false }));
   const targetName = basename(link ?? name);
   const isAlias =
     targetName !== name && extname(targetName) === extname(name) && !targetName.includes('@.');
@@ -92,14 +92,14 @@ export function readText(hostPath: string, path: string): string {
 
 /** Whether the unit has a drop-in with this file name. */
 export function hasDropIn(root: string, name: string, dropIn: string): boolean {
-  return searchPath.some((path) => isThere(resolveBelow(root, `${path}/${name}.d/${dropIn}`)));
+  return searchPath.some((path) => pathExists(resolveInRoot(root, `${path}/${name}.d/${dropIn}`)));
 }
 
 /** Returns the sorted unit names in the `NAME.wants` or `NAME.requires` directories of the entire search path. */
 export function linkedUnits(root: string, name: string, kind: 'wants' | 'requires'): string[] {
   const names = new Set<string>();
   for (const path of searchPath) {
-    for (const file of listDir(resolveBelow(root, `${path}/${name}.${kind}`))) names.add(file);
+    for (const file of listDir(resolveInRoot(root, `${path}/${name}.${kind}`))) names.add(file);
   }
   return [...names].sort();
 }
@@ -113,7 +113,7 @@ function templateName(name: string): string | undefined {
 function findInSearchPath(root: string, name: string): string | undefined {
   return searchPath
     .map((dir) => `${dir}/${name}`)
-    .find((path) => isThere(resolveBelow(root, path, { followLast: false })));
+    .find((path) => pathExists(resolveInRoot(root, path, { followLast: false })));
 }
 
 /**
@@ -125,7 +125,7 @@ function findDropIns(root: string, names: readonly string[]): readonly string[] 
   for (const name of names) {
     for (const path of [...searchPath].reverse()) {
       const dir = `${path}/${name}.d`;
-      for (const file of listDir(resolveBelow(root, dir))) {
+      for (const file of listDir(resolveInRoot(root, dir))) {
         if (file.endsWith('.conf')) byName.set(file, join(dir, file));
       }
     }
@@ -134,7 +134,7 @@ function findDropIns(root: string, names: readonly string[]): readonly string[] 
 }
 
 function listDir(dir: string): readonly string[] {
-  return isThere(dir) && lstatSync(dir).isDirectory() ? readdirSync(dir) : [];
+  return pathExists(dir) && lstatSync(dir).isDirectory() ? readdirSync(dir) : [];
 }
 
 function isMask(path: string): boolean {
@@ -143,7 +143,7 @@ function isMask(path: string): boolean {
 
 /** Installs one of the units that ship with a node into its root directory. */
 export function writeUnit(root: string, name: string, text: string): void {
-  const path = resolveBelow(root, `/usr/lib/systemd/system/${name}`);
+  const path = resolveInRoot(root, `/usr/lib/systemd/system/${name}`);
   mkdirSync(dirname(path), { recursive: true });
   writeFileSync(path, text);
 }

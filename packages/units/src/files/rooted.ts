@@ -11,7 +11,7 @@ const linksMax = 40;
  * component is followed only if `followLast` is set. Throws if there are too many links.
  * (path_resolution(7))
  */
-export function resolveBelow(
+export function resolveInRoot(
   root: string,
   path: string,
   options: { readonly followLast: boolean } = { followLast: true },
@@ -27,7 +27,7 @@ export function resolveBelow(
       continue;
     }
     const hostPath = join(base, ...resolved, part);
-    const link = pending.length > 0 || options.followLast ? linkAt(hostPath) : undefined;
+    const link = pending.length > 0 || options.followLast ? readLinkTarget(hostPath) : undefined;
     if (link === undefined) {
       resolved.push(part);
       continue;
@@ -41,7 +41,7 @@ export function resolveBelow(
 }
 
 /** Whether anything exists at `path`, even a dangling symbolic link. */
-export function isThere(path: string): boolean {
+export function pathExists(path: string): boolean {
   try {
     lstatSync(path);
     return true;
@@ -60,7 +60,7 @@ function splitPath(path: string): string[] {
 }
 
 /** Returns undefined if the path is not a symbolic link. */
-export function linkAt(hostPath: string): string | undefined {
+export function readLinkTarget(hostPath: string): string | undefined {
   try {
     return lstatSync(hostPath).isSymbolicLink() ? readlinkSync(hostPath) : undefined;
   } catch {

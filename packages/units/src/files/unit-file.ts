@@ -69,7 +69,7 @@ export function parseUnitFile(
     const equals = line.indexOf('=');
     if (section === '' || equals < 1) {
       const reason = section === '' ? 'it is outside any [Section]' : 'it is not KEY=VALUE';
-      const message = `"${line}" is ignored: ${reason}${perhapsContinued(assignments.at(-1))}`;
+      const message = `"${line}" is ignored: ${reason}${continuationHint(assignments.at(-1))}`;
       onIgnored(`${file}:${start + 1}: ${message}`, { line: start + 1, message });
       continue;
     }
@@ -80,7 +80,7 @@ export function parseUnitFile(
 }
 
 /** Returns a hint if the previous value may have been meant to continue on this line. */
-export function perhapsContinued(previous: Assignment | undefined): string {
+export function continuationHint(previous: Assignment | undefined): string {
   return previous === undefined || !/^(Exec|Environment)/.test(previous.key)
     ? ''
     : '. The previous line may be missing a trailing \\';

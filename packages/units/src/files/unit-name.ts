@@ -10,7 +10,7 @@ export function isUnitName(text: string): boolean {
 }
 
 /** Returns the unit type, such as `service` for `a.service`. */
-export function typeOf(name: string): string {
+export function unitType(name: string): string {
   return name.slice(name.lastIndexOf('.') + 1);
 }
 

@@ -1,6 +1,6 @@
 // Helpers for parsing the options of passive units, which run no process of their own.
 import type { Assignment, Unit } from '../files/unit-file.js';
-import { isUnitName, typeOf } from '../files/unit-name.js';
+import { isUnitName, unitType } from '../files/unit-name.js';
 import type { OptionValues } from '../options/option-values.js';
 
 export type KindOptions = {
@@ -32,18 +32,18 @@ export function readList<T>(
 }
 
 /** Returns the unit that a timer, path or socket unit starts. Defaults to the service of the same name. */
-export function triggeredName(
+export function triggeredUnitName(
   { unit, expand, onIgnored }: KindOptions,
   section: string,
   key = 'Unit',
 ): string {
-  const type = typeOf(unit.name);
+  const type = unitType(unit.name);
   const defaultName = `${unit.name.slice(0, -type.length)}service`;
   const assignment = unit.list(section, key).at(-1);
   if (assignment === undefined) return defaultName;
   const location = `${assignment.file}:${assignment.line}`;
   const name = expand(assignment.value, location);
-  if (isUnitName(name) && typeOf(name) !== type) return name;
+  if (isUnitName(name) && unitType(name) !== type) return name;
   const reason = isUnitName(name)
     ? `a ${type} cannot start another ${type}`
     : 'not a valid unit name';

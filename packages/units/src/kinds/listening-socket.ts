@@ -19,7 +19,7 @@ export type ListeningSocket = {
 type SocketSpec =
   | { readonly kind: 'tcp' | 'udp'; readonly host: string; readonly port: number }
   /** The socket is created in `dir`, under a `name` that must be unique. */
-  | { readonly kind: 'unix'; readonly folder: string; readonly name: string };
+  | { readonly kind: 'unix'; readonly dir: string; readonly name: string };
 
 /** Kept as a string so that it runs no matter how the supervisor is bundled. */
 const helperScript = `
@@ -42,7 +42,7 @@ if (kind === 'udp') {
 /** The handle that Node creates for a socket received from another process. */
 type Handle = { readonly fd: number; close(): void };
 
-export function uniqueName(): string {
+export function uniqueSocketName(): string {
   return `.corral-${randomUUID().slice(0, 8)}`;
 }
 
@@ -57,7 +57,7 @@ export async function openSocket(spec: SocketSpec, backlog: number): Promise<Lis
 function receiveFromHelper(spec: SocketSpec, backlog: number): Promise<Handle> {
   const args = ['--no-deprecation', '-e', helperScript, JSON.stringify({ ...spec, backlog })];
   const options: SpawnOptions = {
-    cwd: spec.kind === 'unix' ? spec.folder : '/',
+    cwd: spec.kind === 'unix' ? spec.dir : '/',
     env: {},
     stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
   };

@@ -2,21 +2,21 @@
 import { expandSpecifiers } from '../files/specifiers.js';
 import type { SpecifierValues } from '../files/specifiers.js';
 import type { Unit } from '../files/unit-file.js';
-import { typeOf } from '../files/unit-name.js';
-import { ignoredOptions } from '../options/known-options.js';
+import { unitType } from '../files/unit-name.js';
+import { ignoredOptionWarnings } from '../options/known-options.js';
 import { OptionValues } from '../options/option-values.js';
 import type { KindOptions } from './kind-options.js';
-import type { PassiveUnitFile, Watch, WatchParts } from './passive-unit.js';
-import { readPath } from './path.js';
-import { readSocket } from './socket.js';
-import { readTimer } from './timer.js';
+import type { PassiveUnitFile, Watcher, WatcherContext } from './passive-unit.js';
+import { readPathUnit } from './path.js';
+import { readSocketUnit } from './socket.js';
+import { readTimerUnit } from './timer.js';
 
 export const passiveKinds: ReadonlyMap<string, (options: KindOptions) => PassiveUnitFile> = new Map(
   [
-    ['path', readPath],
-    ['socket', readSocket],
-    ['target', () => ({ watch: targetWatcher })],
-    ['timer', readTimer],
+    ['path', readPathUnit],
+    ['socket', readSocketUnit],
+    ['target', () => ({ createWatcher: targetWatcher })],
+    ['timer', readTimerUnit],
   ],
 );
 
@@ -24,14 +24,14 @@ export const passiveKinds: ReadonlyMap<string, (options: KindOptions) => Passive
  * Returns undefined if the unit is not passive. Reports ignored options to `onIgnored`, and throws
  * UnitError if the unit cannot work as configured.
  */
-export function readPassive(
+export function readPassiveUnit(
   unit: Unit,
   specifiers: Omit<SpecifierValues, 'unit'>,
   onIgnored: (warning: string) => void,
 ): PassiveUnitFile | undefined {
-  const read = passiveKinds.get(typeOf(unit.name));
+  const read = passiveKinds.get(unitType(unit.name));
   if (read === undefined) return undefined;
-  ignoredOptions(unit).forEach(onIgnored);
+  ignoredOptionWarnings(unit).forEach(onIgnored);
   const values = new OptionValues(unit, onIgnored);
   const expand = (text: string, location = unit.name): string =>
     expandSpecifiers(text, { ...specifiers, unit: unit.name }, location);
@@ -39,14 +39,14 @@ export function readPassive(
 }
 
 /** A target watches nothing. It only pulls in the units that it wants and requires. */
-function targetWatcher({ state }: WatchParts): Watch {
+function targetWatcher({ state }: WatcherContext): Watcher {
   return {
-    begin: () => {
+    start: () => {
       state.set('active', 'active', { reason: undefined });
       return Promise.resolve();
     },
-    end: () => undefined,
+    stop: () => undefined,
     pause: () => undefined,
-    goOn: () => undefined,
+    resume: () => undefined,
   };
 }

@@ -13,12 +13,12 @@ export type Activity = {
   /** How many times the unit has started. */
   readonly count: number;
   /** Undefined if this has not happened since boot. */
-  readonly begunAt: number | undefined;
-  readonly endedAt: number | undefined;
+  readonly startedAt: number | undefined;
+  readonly stoppedAt: number | undefined;
 };
 
 /** The unit that a timer, path or socket unit starts, as seen by the triggering unit. */
-export interface Triggered {
+export interface TriggeredUnit {
   readonly name: string;
   readonly activity: Activity;
   /** Starts the unit. If the start is refused, resolves with the reason why the unit cannot run. Never rejects. */
@@ -28,10 +28,10 @@ export interface Triggered {
 }
 
 /** The dependencies of a `Watcher`. */
-export type WatchParts = {
+export type WatcherContext = {
   readonly name: string;
   readonly state: ServiceState;
-  readonly triggered: Triggered;
+  readonly triggered: TriggeredUnit;
   readonly root: string;
   readonly clock: Clock;
   /** The boot time on `clock`. */
@@ -44,26 +44,26 @@ export type WatchParts = {
 export type PassiveUnitFile = {
   /** The name of the unit to start. */
   readonly triggers?: string;
-  readonly watch: (context: WatchParts) => Watch;
+  readonly createWatcher: (context: WatcherContext) => Watcher;
 };
 
 /** The behavior of a passive unit while it is active. The watcher sets the unit's sub-states itself. */
-export interface Watch {
+export interface Watcher {
   /** A rejection puts the unit into the failed state. */
-  begin(): Promise<void>;
-  end(): void;
+  start(): Promise<void>;
+  stop(): void;
   /** Suspends the watcher while the node is paused. Missed events take effect after `resume`. */
   pause(): void;
-  goOn(): void;
+  resume(): void;
   /** Set only by timers. */
   readonly times?: Omit<Trigger, 'unit'>;
-  readonly passed?: readonly PassedSocket[] | undefined;
+  readonly passedSockets?: readonly PassedSocket[] | undefined;
 }
 
 type PassiveUnitOptions = {
   readonly name: string;
   readonly triggers: string | undefined;
-  readonly watch: (state: ServiceState) => Watch;
+  readonly createWatcher: (state: ServiceState) => Watcher;
   readonly clock: Clock;
   /** The unit's log. */
   readonly journal: Logger;
@@ -75,14 +75,14 @@ export class PassiveUnit implements RunningUnit {
   readonly pid = undefined;
   readonly pidInside = undefined;
   readonly #options: PassiveUnitOptions;
-  readonly #watcher: Watch;
+  readonly #watcher: Watcher;
   #starting: Promise<void> = Promise.resolve();
   #stopping: Promise<void> | undefined;
 
   constructor(options: PassiveUnitOptions) {
     this.#options = options;
     this.state = new ServiceState(options.clock, undefined, options.onChange);
-    this.#watcher = options.watch(this.state);
+    this.#watcher = options.createWatcher(this.state);
   }
 
   get isStopping(): boolean {
@@ -95,14 +95,14 @@ export class PassiveUnit implements RunningUnit {
     return { unit: triggers, ...(this.state.active === 'active' ? this.#watcher.times : {}) };
   }
 
-  get passed(): readonly PassedSocket[] | undefined {
-    return this.#watcher.passed;
+  get passedSockets(): readonly PassedSocket[] | undefined {
+    return this.#watcher.passedSockets;
   }
 
   async start(): Promise<JobResult> {
     const { name, journal } = this.#options;
     try {
-      this.#starting = this.#watcher.begin();
+      this.#starting = this.#watcher.start();
       await this.#starting;
     } catch (error) {
       const reason = errorMessage(error);
@@ -127,7 +127,7 @@ export class PassiveUnit implements RunningUnit {
     // Wait for a pending start, so that anything it opens gets closed.
     await this.#starting.catch(() => undefined);
     const wasActive = this.state.active === 'active';
-    this.#watcher.end();
+    this.#watcher.stop();
     if (wasActive) journal.info(`Stopped ${name}.`);
     this.state.set('inactive', 'dead', { reason: undefined });
   }
@@ -149,6 +149,6 @@ export class PassiveUnit implements RunningUnit {
   signal(signal: 'SIGSTOP' | 'SIGCONT'): void {
     if (this.state.active !== 'active') return;
     if (signal === 'SIGSTOP') this.#watcher.pause();
-    else this.#watcher.goOn();
+    else this.#watcher.resume();
   }
 }

@@ -2,14 +2,14 @@
 // (systemd.path(5))
 import { lstatSync, mkdirSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { placeOf } from '../conditions/conditions.js';
-import { matchesBelow } from '../files/glob.js';
-import { isThere, resolveBelow } from '../files/rooted.js';
+import { resolveWithHostFallback } from '../conditions/conditions.js';
+import { globMatchesInRoot } from '../files/glob.js';
+import { pathExists, resolveInRoot } from '../files/rooted.js';
 import { UnitError } from '../files/unit-file.js';
-import { readList, triggeredName } from './kind-options.js';
+import { readList, triggeredUnitName } from './kind-options.js';
 import type { KindOptions } from './kind-options.js';
 import type { PassiveUnitFile } from './passive-unit.js';
-import { PollingWatch } from './polling-watch.js';
+import { PollingWatcher } from './polling-watch.js';
 import type { PolledEvents } from './polling-watch.js';
 
 type WatchedPath = {
@@ -26,7 +26,7 @@ const eventByOption: Readonly<Record<string, WatchedPath['event']>> = {
   PathModified: 'modified',
 };
 
-export function readPath(options: KindOptions): PassiveUnitFile {
+export function readPathUnit(options: KindOptions): PassiveUnitFile {
   const { unit, values, expand, onIgnored } = options;
   const paths = readList(options, 'Path', eventByOption, ({ key, value, file, line }) => {
     const path = expand(value, `${file}:${line}`);
@@ -40,19 +40,20 @@ export function readPath(options: KindOptions): PassiveUnitFile {
     throw new UnitError('E_UNIT_FILE', message);
   }
   const mode = values.mode('DirectoryMode', 'Path') ?? 0o755;
-  const dirMode = values.isSet('MakeDirectory', false, 'Path') ? mode : undefined;
+  const dirMode = values.boolean('MakeDirectory', false, 'Path') ? mode : undefined;
   return {
-    triggers: triggeredName(options, 'Path'),
-    watch: (context) => new PollingWatch(new PathEvents(paths, dirMode, context.root), context),
+    triggers: triggeredUnitName(options, 'Path'),
+    createWatcher: (context) =>
+      new PollingWatcher(new PathEvents(paths, dirMode, context.root), context),
   };
 }
 
 /** A path's fingerprint at the last poll, and the last one that was stable. */
-type Fingerprints = { last: string; quiet: string };
+type Fingerprints = { last: string; stable: string };
 
 class PathEvents implements PolledEvents {
-  readonly waiting = 'waiting';
-  readonly lookMs = 200;
+  readonly waitingSubState = 'waiting';
+  readonly pollIntervalMs = 200;
   readonly #paths: readonly WatchedPath[];
   /** If set, watched directories are first created with this mode. */
   readonly #dirMode: number | undefined;
@@ -69,7 +70,7 @@ class PathEvents implements PolledEvents {
     const mode = this.#dirMode;
     for (const { event, path } of mode === undefined ? [] : this.#paths) {
       if (event === 'exists' || event === 'exists-glob') continue;
-      mkdirSync(resolveBelow(this.#root, path), { recursive: true, mode });
+      mkdirSync(resolveInRoot(this.#root, path), { recursive: true, mode });
     }
   }
 
@@ -77,16 +78,16 @@ class PathEvents implements PolledEvents {
   reset(): void {
     for (const path of this.#paths) {
       const current = this.#fingerprint(path);
-      this.#fingerprints.set(path, { last: current, quiet: current });
+      this.#fingerprints.set(path, { last: current, stable: current });
     }
   }
 
-  happen(): boolean {
+  poll(): boolean {
     // Check every path without short-circuiting, so that each change fires only once.
     return this.#paths.filter((path) => this.#hasFired(path)).length > 0;
   }
 
-  persist(): boolean {
+  wouldFireAgain(): boolean {
     return this.#paths.some((path) => isStateEvent(path) && this.#hasFired(path));
   }
 
@@ -103,11 +104,11 @@ class PathEvents implements PolledEvents {
     const { event, path } = watched;
     switch (event) {
       case 'exists':
-        return isThere(placeOf(path, this.#root));
+        return pathExists(resolveWithHostFallback(path, this.#root));
       case 'exists-glob':
-        return matchesBelow(this.#root, path);
+        return globMatchesInRoot(this.#root, path);
       case 'not-empty':
-        return listDir(placeOf(path, this.#root)).length > 0;
+        return listDir(resolveWithHostFallback(path, this.#root)).length > 0;
       case 'modified':
       case 'changed':
         return this.#hasChanged(watched);
@@ -119,12 +120,9 @@ class PathEvents implements PolledEvents {
   /** A file that is being written counts as changed only once two consecutive polls see the same fingerprint. */
   #hasChanged(watched: WatchedPath): boolean {
     const current = this.#fingerprint(watched);
-    const { last, quiet: stable } = this.#fingerprints.get(watched) ?? {
-      last: current,
-      quiet: current,
-    };
+    const { last, stable } = this.#fingerprints.get(watched) ?? { last: current, stable: current };
     const isStable = watched.event === 'modified' || current === last;
-    this.#fingerprints.set(watched, { last: current, quiet: isStable ? current : stable });
+    this.#fingerprints.set(watched, { last: current, stable: isStable ? current : stable });
     return isStable && current !== stable;
   }
 
@@ -132,7 +130,7 @@ class PathEvents implements PolledEvents {
   #fingerprint(watched: WatchedPath): string {
     if (isStateEvent(watched)) return '';
     try {
-      const hostPath = placeOf(watched.path, this.#root);
+      const hostPath = resolveWithHostFallback(watched.path, this.#root);
       return [hostPath, ...listDir(hostPath).map((name) => join(hostPath, name))]
         .map(fileFingerprint)
         .join('\n');

@@ -2,21 +2,21 @@
 // occurs. Polling is suspended while the triggered unit runs.
 import type { Timer } from '@corral/kit';
 import type { PassedSocket } from '../services/command-builder.js';
-import type { Watch, WatchParts } from './passive-unit.js';
+import type { Watcher, WatcherContext } from './passive-unit.js';
 
 export interface PolledEvents {
   /** The unit's sub-state while it is polling. */
-  readonly waiting: 'waiting' | 'listening';
-  readonly lookMs: number;
-  readonly passed?: readonly PassedSocket[];
+  readonly waitingSubState: 'waiting' | 'listening';
+  readonly pollIntervalMs: number;
+  readonly passedSockets?: readonly PassedSocket[];
   /** Called before the first poll. Throwing puts the unit into the failed state. */
   open(): void | Promise<void>;
   close?(): void;
   /** Discards the changes that have happened so far. */
   reset?(): void;
-  happen(): boolean;
+  poll(): boolean;
   /** Called after a rejected start. Returns false if the event would not fire again immediately. */
-  persist?(): boolean;
+  wouldFireAgain?(): boolean;
 }
 
 /**
@@ -25,29 +25,29 @@ export interface PolledEvents {
  */
 const slowPollDelayFactor = 20;
 
-export class PollingWatch implements Watch {
+export class PollingWatcher implements Watcher {
   readonly #events: PolledEvents;
-  readonly #context: WatchParts;
+  readonly #context: WatcherContext;
   #timer: Timer | undefined;
   #isStarting = false;
   #unsubscribe: () => void = () => undefined;
 
-  constructor(events: PolledEvents, context: WatchParts) {
+  constructor(events: PolledEvents, context: WatcherContext) {
     this.#events = events;
     this.#context = context;
   }
 
-  get passed(): readonly PassedSocket[] | undefined {
-    return this.#events.passed;
+  get passedSockets(): readonly PassedSocket[] | undefined {
+    return this.#events.passedSockets;
   }
 
-  async begin(): Promise<void> {
+  async start(): Promise<void> {
     await this.#events.open();
     this.#unsubscribe = this.#context.triggered.onChange(() => this.#onTriggeredChange());
     this.#wait(0);
   }
 
-  end(): void {
+  stop(): void {
     this.#unsubscribe();
     this.#timer?.cancel();
     this.#events.close?.();
@@ -57,8 +57,8 @@ export class PollingWatch implements Watch {
     this.#timer?.cancel();
   }
 
-  goOn(): void {
-    if (this.#context.state.sub === this.#events.waiting) this.#poll();
+  resume(): void {
+    if (this.#context.state.sub === this.#events.waitingSubState) this.#poll();
   }
 
   #onTriggeredChange(): void {
@@ -67,7 +67,7 @@ export class PollingWatch implements Watch {
     if (triggered.activity.isUp !== (state.sub === 'running')) this.#wait();
   }
 
-  #wait(delayMs = this.#events.lookMs): void {
+  #wait(delayMs = this.#events.pollIntervalMs): void {
     const { clock, state, triggered } = this.#context;
     this.#timer?.cancel();
     if (triggered.activity.isUp) {
@@ -75,18 +75,21 @@ export class PollingWatch implements Watch {
       return;
     }
     this.#events.reset?.();
-    state.set('active', this.#events.waiting, { reason: undefined });
+    state.set('active', this.#events.waitingSubState, { reason: undefined });
     this.#timer = clock.setTimer(delayMs, () => this.#poll());
   }
 
   #poll(): void {
     const { clock } = this.#context;
     const startedAt = clock.now();
-    if (this.#events.happen()) {
+    if (this.#events.poll()) {
       void this.#startTriggered();
       return;
     }
-    const delayMs = Math.max(this.#events.lookMs, (clock.now() - startedAt) * slowPollDelayFactor);
+    const delayMs = Math.max(
+      this.#events.pollIntervalMs,
+      (clock.now() - startedAt) * slowPollDelayFactor,
+    );
     this.#timer = clock.setTimer(delayMs, () => this.#poll());
   }
 
@@ -97,12 +100,12 @@ export class PollingWatch implements Watch {
     const rejection = await triggered.start();
     this.#isStarting = false;
     if (state.active !== 'active' || triggered.activity.isUp) return;
-    if (rejection === undefined || this.#events.persist?.() === false) {
+    if (rejection === undefined || this.#events.wouldFireAgain?.() === false) {
       this.#wait();
       return;
     }
     // Fail, because the event would otherwise trigger the start over and over.
-    this.end();
+    this.stop();
     state.set('failed', 'failed', { result: 'resources', reason: rejection });
   }
 }

@@ -13,7 +13,7 @@ export interface RunningUnit {
   /** The unit that this one starts when its event occurs. */
   readonly trigger?: Trigger | undefined;
   /** The sockets to pass to the triggered service. */
-  readonly passed?: readonly PassedSocket[] | undefined;
+  readonly passedSockets?: readonly PassedSocket[] | undefined;
   /** Resolves once the unit has become active, or has failed to. */
   start(): Promise<JobResult>;
   stop(): Promise<void>;

@@ -4,20 +4,20 @@
 import { chmodSync, chownSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { errorMessage } from '@corral/kit';
-import { resolveBelow } from '../files/rooted.js';
+import { resolveInRoot } from '../files/rooted.js';
 import { UnitError } from '../files/unit-file.js';
 import type { Assignment } from '../files/unit-file.js';
 import { findAccount } from '../processes/accounts.js';
 import type { PassedSocket } from '../services/command-builder.js';
-import { readList, triggeredName } from './kind-options.js';
+import { readList, triggeredUnitName } from './kind-options.js';
 import type { KindOptions } from './kind-options.js';
-import { hasTraffic, openSocket, uniqueName } from './listening-socket.js';
+import { hasTraffic, openSocket, uniqueSocketName } from './listening-socket.js';
 import type { ListeningSocket } from './listening-socket.js';
-import type { PassiveUnitFile, WatchParts } from './passive-unit.js';
-import { PollingWatch } from './polling-watch.js';
+import type { PassiveUnitFile, WatcherContext } from './passive-unit.js';
+import { PollingWatcher } from './polling-watch.js';
 import type { PolledEvents } from './polling-watch.js';
 
-type SocketAddress = { readonly where: string; readonly text: string } & (
+type SocketAddress = { readonly location: string; readonly text: string } & (
   | {
       readonly kind: 'tcp' | 'udp';
       /** The host as written in the unit file. Undefined means any address. */
@@ -45,7 +45,7 @@ type SocketOptions = {
   readonly name: string;
   readonly backlog: number;
   readonly mode: number;
-  readonly folderMode: number;
+  readonly dirMode: number;
   readonly user: string | undefined;
   readonly group: string | undefined;
   readonly isRemovedOnStop: boolean;
@@ -54,7 +54,7 @@ type SocketOptions = {
 /** Programs inside a node are started by sh, which supports only single-digit file descriptors. */
 const socketsMax = 6;
 
-export function readSocket(options: KindOptions): PassiveUnitFile {
+export function readSocketUnit(options: KindOptions): PassiveUnitFile {
   const { unit, values, expand } = options;
   const read = (assignment: Assignment): SocketAddress =>
     readAddress(assignment, expand(assignment.value));
@@ -70,7 +70,7 @@ export function readSocket(options: KindOptions): PassiveUnitFile {
       `${message}; process nodes support at most ${socketsMax}`,
     );
   }
-  if (values.isSet('Accept', false, 'Socket')) {
+  if (values.boolean('Accept', false, 'Socket')) {
     const { file, line } = unit.list('Socket', 'Accept').at(-1) ?? { file: unit.name, line: 0 };
     const reason = 'is not supported by the embedded supervisor; use --runtime docker';
     throw new UnitError('E_UNIT_UNSUPPORTED', `${file}:${line}: Accept=yes ${reason}`);
@@ -84,14 +84,14 @@ export function readSocket(options: KindOptions): PassiveUnitFile {
     name: getExpanded('FileDescriptorName') ?? unit.name,
     backlog: values.count([['Socket', 'Backlog']], 4096),
     mode: values.mode('SocketMode', 'Socket') ?? 0o666,
-    folderMode: values.mode('DirectoryMode', 'Socket') ?? 0o755,
+    dirMode: values.mode('DirectoryMode', 'Socket') ?? 0o755,
     user: getExpanded('SocketUser'),
     group: getExpanded('SocketGroup'),
-    isRemovedOnStop: values.isSet('RemoveOnStop', false, 'Socket'),
+    isRemovedOnStop: values.boolean('RemoveOnStop', false, 'Socket'),
   };
   return {
-    triggers: triggeredName(options, 'Socket', 'Service'),
-    watch: (context) => new PollingWatch(new SocketEvents(socket, context), context),
+    triggers: triggeredUnitName(options, 'Socket', 'Service'),
+    createWatcher: (context) => new PollingWatcher(new SocketEvents(socket, context), context),
   };
 }
 
@@ -102,7 +102,7 @@ function readAddress({ key, file, line }: Assignment, value: string): SocketAddr
   if (reason !== undefined) throw unsupportedError(location, key, value, reason);
   const text = `${key}=${value}`;
   if (value.startsWith('/')) {
-    if (key === 'ListenStream') return { where: location, text, kind: 'unix', path: value };
+    if (key === 'ListenStream') return { location, text, kind: 'unix', path: value };
     throw unsupportedError(location, key, value, 'Corral does not open Unix datagram sockets');
   }
   if (value.startsWith('@')) {
@@ -119,7 +119,7 @@ function readAddress({ key, file, line }: Assignment, value: string): SocketAddr
     const hint = 'use a port, ADDRESS:PORT or a path';
     throw new UnitError('E_UNIT_FILE', `${location}: ${text} is not a valid address: ${hint}`);
   }
-  return { where: location, text, kind: key === 'ListenStream' ? 'tcp' : 'udp', host, port };
+  return { location, text, kind: key === 'ListenStream' ? 'tcp' : 'udp', host, port };
 }
 
 function unsupportedError(location: string, key: string, value: string, reason: string): UnitError {
@@ -128,18 +128,18 @@ function unsupportedError(location: string, key: string, value: string, reason: 
 }
 
 class SocketEvents implements PolledEvents {
-  readonly waiting = 'listening';
-  readonly lookMs = 50;
+  readonly waitingSubState = 'listening';
+  readonly pollIntervalMs = 50;
   readonly #options: SocketOptions;
-  readonly #context: WatchParts;
+  readonly #context: WatcherContext;
   #sockets: readonly ListeningSocket[] = [];
 
-  constructor(options: SocketOptions, context: WatchParts) {
+  constructor(options: SocketOptions, context: WatcherContext) {
     this.#options = options;
     this.#context = context;
   }
 
-  get passed(): readonly PassedSocket[] {
+  get passedSockets(): readonly PassedSocket[] {
     return this.#sockets.map(({ fd }) => ({ fd, name: this.#options.name }));
   }
 
@@ -169,20 +169,20 @@ class SocketEvents implements PolledEvents {
     for (const address of this.#options.addresses) {
       if (address.kind !== 'unix') continue;
       try {
-        rmSync(resolveBelow(this.#context.root, address.path, { followLast: false }));
+        rmSync(resolveInRoot(this.#context.root, address.path, { followLast: false }));
       } catch {
         // Another process removed or replaced the socket file.
       }
     }
   }
 
-  happen(): boolean {
+  poll(): boolean {
     return hasTraffic(this.#sockets);
   }
 
   async #open(address: SocketAddress): Promise<ListeningSocket> {
     const { backlog } = this.#options;
-    const { where: location, text } = address;
+    const { location, text } = address;
     try {
       if (address.kind === 'unix') return await this.#openUnix(address.path);
       const host = resolveListenHost(this.#context.address, address);
@@ -195,13 +195,13 @@ class SocketEvents implements PolledEvents {
   }
 
   async #openUnix(path: string): Promise<ListeningSocket> {
-    const { backlog, mode, folderMode: dirMode, user, group } = this.#options;
+    const { backlog, mode, dirMode, user, group } = this.#options;
     const { root } = this.#context;
-    const hostPath = resolveBelow(root, path, { followLast: false });
+    const hostPath = resolveInRoot(root, path, { followLast: false });
     const dir = dirname(hostPath);
     mkdirSync(dir, { recursive: true, mode: dirMode });
-    const name = uniqueName();
-    const socket = await openSocket({ kind: 'unix', folder: dir, name }, backlog);
+    const name = uniqueSocketName();
+    const socket = await openSocket({ kind: 'unix', dir, name }, backlog);
     const tempPath = join(dir, name);
     try {
       chmodSync(tempPath, mode);
@@ -237,7 +237,7 @@ function describeErrorCode(code: string): string {
  */
 function resolveListenHost(
   nodeAddress: string | undefined,
-  { host, text, where: location }: SocketAddress & { readonly kind: 'tcp' | 'udp' },
+  { host, text, location }: SocketAddress & { readonly kind: 'tcp' | 'udp' },
 ): string {
   if (nodeAddress === undefined) {
     throw new UnitError(

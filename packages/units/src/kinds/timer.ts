@@ -9,13 +9,13 @@ import { parseCalendar } from '../calendar/calendar.js';
 import type { Calendar } from '../calendar/calendar.js';
 import { nextElapse } from '../calendar/next-elapse.js';
 import { localZone } from '../calendar/zone-time.js';
-import { isThere, resolveBelow } from '../files/rooted.js';
+import { pathExists, resolveInRoot } from '../files/rooted.js';
 import { UnitError, parseTimeSpan } from '../files/unit-file.js';
 import type { Assignment } from '../files/unit-file.js';
 import type { Trigger } from '../manager/unit-manager.js';
-import { readList, triggeredName } from './kind-options.js';
+import { readList, triggeredUnitName } from './kind-options.js';
 import type { KindOptions } from './kind-options.js';
-import type { PassiveUnitFile, Watch, WatchParts } from './passive-unit.js';
+import type { PassiveUnitFile, Watcher, WatcherContext } from './passive-unit.js';
 
 type Elapse =
   | { readonly base: 'calendar'; readonly calendar: Calendar }
@@ -40,7 +40,7 @@ const baseByOption: Readonly<Record<string, Elapse['base']>> = {
   OnUnitInactiveSec: 'unit-inactive',
 };
 
-export function readTimer(options: KindOptions): PassiveUnitFile {
+export function readTimerUnit(options: KindOptions): PassiveUnitFile {
   const { unit, values, onIgnored } = options;
   const elapses = readList(options, 'Timer', baseByOption, (assignment) => {
     const elapse = readElapse(assignment);
@@ -58,14 +58,14 @@ export function readTimer(options: KindOptions): PassiveUnitFile {
   const timer: Timer = {
     elapses,
     // AccuracySec= is not read, because elapsing on time satisfies any accuracy.
-    randomMs: values.span([['Timer', 'RandomizedDelaySec']], 0),
-    isDelayFixed: values.isSet('FixedRandomDelay', false, 'Timer'),
-    isPersistent: values.isSet('Persistent', false, 'Timer'),
-    remainsAfterElapse: values.isSet('RemainAfterElapse', true, 'Timer'),
+    randomMs: values.timeSpan([['Timer', 'RandomizedDelaySec']], 0),
+    isDelayFixed: values.boolean('FixedRandomDelay', false, 'Timer'),
+    isPersistent: values.boolean('Persistent', false, 'Timer'),
+    remainsAfterElapse: values.boolean('RemainAfterElapse', true, 'Timer'),
   };
   return {
-    triggers: triggeredName(options, 'Timer'),
-    watch: (context) => new TimerWatcher(timer, context),
+    triggers: triggeredUnitName(options, 'Timer'),
+    createWatcher: (context) => new TimerWatcher(timer, context),
   };
 }
 
@@ -91,9 +91,9 @@ const wallClockCheckMs = 60_000;
 /** Keeps a timer with a zero interval from busy-looping. */
 const intervalMinMs = 100;
 
-class TimerWatcher implements Watch {
+class TimerWatcher implements Watcher {
   readonly #timer: Timer;
-  readonly #context: WatchParts;
+  readonly #context: WatcherContext;
   #startedAt: Timestamp;
   #lastElapse: Timestamp | undefined;
   /** The one-shot elapses that have already fired. */
@@ -103,7 +103,7 @@ class TimerWatcher implements Watch {
   #alarm: ClockTimer | undefined;
   #unsubscribe: () => void = () => undefined;
 
-  constructor(timer: Timer, context: WatchParts) {
+  constructor(timer: Timer, context: WatcherContext) {
     this.#timer = timer;
     this.#context = context;
     this.#startedAt = this.#timestamp();
@@ -115,7 +115,7 @@ class TimerWatcher implements Watch {
     return { next: Number.isFinite(next) ? next : undefined, last: this.#lastElapse?.wall };
   }
 
-  begin(): Promise<void> {
+  start(): Promise<void> {
     this.#startedAt = this.#timestamp();
     if (this.#timer.isPersistent) this.#lastElapse = this.#readStamp();
     this.#unsubscribe = this.#context.triggered.onChange(() => this.#onTriggeredChange());
@@ -123,7 +123,7 @@ class TimerWatcher implements Watch {
     return Promise.resolve();
   }
 
-  end(): void {
+  stop(): void {
     this.#unsubscribe();
     this.#alarm?.cancel();
   }
@@ -132,7 +132,7 @@ class TimerWatcher implements Watch {
     this.#alarm?.cancel();
   }
 
-  goOn(): void {
+  resume(): void {
     if (this.#context.state.sub === 'waiting') this.#arm();
   }
 
@@ -185,7 +185,7 @@ class TimerWatcher implements Watch {
       const wall = nextElapse(elapse.calendar, afterMs, localZone(root));
       return wall === undefined ? {} : { wall };
     }
-    const { begunAt, endedAt } = triggered.activity;
+    const { startedAt, stoppedAt } = triggered.activity;
     const { base, ms } = elapse;
     if (base === 'active' || base === 'boot') {
       const dueAt = (base === 'boot' ? bootedAt : this.#startedAt.now) + ms;
@@ -194,7 +194,7 @@ class TimerWatcher implements Watch {
       return {};
     }
     const from = Math.max(
-      (base === 'unit-active' ? begunAt : endedAt) ?? -Infinity,
+      (base === 'unit-active' ? startedAt : stoppedAt) ?? -Infinity,
       this.#lastElapse?.now ?? -Infinity,
     );
     return from === -Infinity ? {} : { now: from + Math.max(ms, intervalMinMs) };
@@ -242,13 +242,13 @@ class TimerWatcher implements Watch {
 
   get #stampPath(): string {
     const path = `/var/lib/systemd/timers/stamp-${this.#context.name}`;
-    return resolveBelow(this.#context.root, path);
+    return resolveInRoot(this.#context.root, path);
   }
 
   /** Returns the last elapse before this boot, or else the time of the timer's first activation. */
   #readStamp(): Timestamp {
     const { wall } = this.#startedAt;
-    if (!isThere(this.#stampPath)) this.#writeStamp(wall);
+    if (!pathExists(this.#stampPath)) this.#writeStamp(wall);
     const last = Math.min(statSync(this.#stampPath).mtimeMs, wall);
     return { now: -Infinity, wall: last };
   }

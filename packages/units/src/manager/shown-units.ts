@@ -2,7 +2,7 @@
 import type { ActiveState, LoadState, UnitStatus } from './unit-manager.js';
 
 /** For each active state, the property that holds the time at which the unit entered it. */
-export const beginnings: Readonly<Record<ActiveState, string>> = {
+export const timestampProperties: Readonly<Record<ActiveState, string>> = {
   active: 'ActiveEnterTimestamp',
   reloading: 'ActiveEnterTimestamp',
   inactive: 'InactiveEnterTimestamp',
@@ -13,7 +13,7 @@ export const beginnings: Readonly<Record<ActiveState, string>> = {
 };
 
 /** For --property= of `systemctl show`. */
-export const shownProperties = [
+export const showProperties = [
   'Id',
   'LoadState',
   'ActiveState',
@@ -22,11 +22,11 @@ export const shownProperties = [
   'Description',
   'MainPID',
   'FragmentPath',
-  ...new Set(Object.values(beginnings)),
+  ...new Set(Object.values(timestampProperties)),
 ].join(',');
 
 /** Parses `systemctl show --timestamp=unix`, which prints KEY=VALUE lines with an empty line between units. */
-export function readStatuses(output: string): readonly UnitStatus[] {
+export function parseShowOutput(output: string): readonly UnitStatus[] {
   return output
     .trim()
     .split(/\n{2,}/)
@@ -41,7 +41,7 @@ export function readStatuses(output: string): readonly UnitStatus[] {
       const property = (key: string): string => values.get(key) ?? '';
       const activeState = property('ActiveState') as ActiveState;
       const mainPid = Number(property('MainPID'));
-      const since = Number(property(beginnings[activeState]).replace('@', ''));
+      const since = Number(property(timestampProperties[activeState]).replace('@', ''));
       return {
         name: property('Id'),
         loadState: property('LoadState') as LoadState,
@@ -61,7 +61,7 @@ export function readStatuses(output: string): readonly UnitStatus[] {
  * Parses `systemctl list-units --plain --no-legend` into a map from unit name to states such as
  * "loaded active running".
  */
-export function readList(output: string): ReadonlyMap<string, string> {
+export function parseListUnitsOutput(output: string): ReadonlyMap<string, string> {
   const rows = output.split('\n').map((line) => line.trim().split(/ +/));
   return new Map(
     rows.flatMap(([name = '', ...columns]) =>

@@ -6,14 +6,17 @@ import { UnitError } from '../files/unit-file.js';
 import type { UnitErrorCode } from '../files/unit-file.js';
 import { checkUnitName } from '../files/unit-name.js';
 import { lastLine, runProgram } from '../processes/run-program.js';
-import type { Finished, Run } from '../processes/run-program.js';
-import { readList, readStatuses, shownProperties } from './shown-units.js';
-import { stateWords, unknownUnit } from './unit-manager.js';
+import type { ProgramResult, ProgramRunner } from '../processes/run-program.js';
+import { parseListUnitsOutput, parseShowOutput, showProperties } from './shown-units.js';
+import { formatStates, notFoundStatus } from './unit-manager.js';
 import type { UnitManager, UnitStatus } from './unit-manager.js';
 
-type Systemctl = (...args: readonly string[]) => Promise<Finished>;
+type Systemctl = (...args: readonly string[]) => Promise<ProgramResult>;
 
-export function systemctlUnits(run: Run = runProgram, clock: Clock = systemClock): UnitManager {
+export function systemctlUnitManager(
+  run: ProgramRunner = runProgram,
+  clock: Clock = systemClock,
+): UnitManager {
   const systemctl: Systemctl = (...args) => run('systemctl', args);
   const units: UnitManager = {
     async daemonReload() {
@@ -70,10 +73,10 @@ export function systemctlUnits(run: Run = runProgram, clock: Clock = systemClock
     async states(names) {
       if (names?.length === 0) return [];
       names?.forEach(checkUnitName);
-      const args = ['--all', '--timestamp=unix', `--property=${shownProperties}`];
+      const args = ['--all', '--timestamp=unix', `--property=${showProperties}`];
       const result = await systemctl(...args, 'show', '--', ...(names ?? ['*']));
       throwIfFailed(result);
-      const statuses = readStatuses(result.output);
+      const statuses = parseShowOutput(result.output);
       // Report an alias under the requested name.
       return statuses.map((status, i) => ({ ...status, name: names?.[i] ?? status.name }));
     },
@@ -96,12 +99,15 @@ function unitFilePath(unit: string): string {
   return `/run/fleet/units/${unit}`;
 }
 
-function throwIfFailed({ code, output }: Finished, error: UnitErrorCode = 'E_UNIT_MANAGER'): void {
+function throwIfFailed(
+  { code, output }: ProgramResult,
+  error: UnitErrorCode = 'E_UNIT_MANAGER',
+): void {
   if (code !== 0) throw new UnitError(error, lastLine(output));
 }
 
 /** Tolerates the failure if systemd does not have the unit, because there is nothing to do. */
-function throwUnlessAbsent(result: Finished): void {
+function throwUnlessAbsent(result: ProgramResult): void {
   if (!/not loaded|does not exist/.test(result.output)) throwIfFailed(result);
 }
 
@@ -109,7 +115,7 @@ function throwUnlessAbsent(result: Finished): void {
  * Derives the job result from systemctl's output (systemctl.c, bus-wait-for-jobs.c). Throws if the
  * manager rejected the job instead, as it does for a missing or masked unit.
  */
-function parseJobResult({ code, output }: Finished): string {
+function parseJobResult({ code, output }: ProgramResult): string {
   if (/^Job for .* (failed|.*core dump)/m.test(output)) return 'failed';
   if (/dependency job for/i.test(output)) return 'dependency';
   if (/^Job for .* canceled/m.test(output)) return 'canceled';
@@ -134,7 +140,7 @@ async function watch(
   const { clock, signal, listener } = options;
   const lastStates = new Map<string, string>();
   const notify = (unit: UnitStatus): void => {
-    lastStates.set(unit.name, stateWords(unit));
+    lastStates.set(unit.name, formatStates(unit));
     if (!signal.aborted) listener(unit);
   };
   while (!signal.aborted) {
@@ -152,7 +158,7 @@ async function findChangedUnits(
   // Listing all units is much cheaper for systemd than showing all their properties.
   const result = await systemctl('--all', '--plain', '--no-legend', 'list-units');
   throwIfFailed(result);
-  const currentStates = readList(result.output);
+  const currentStates = parseListUnitsOutput(result.output);
   const changed = [...currentStates.keys()].filter(
     (name) => currentStates.get(name) !== lastStates.get(name),
   );
@@ -161,7 +167,7 @@ async function findChangedUnits(
     (name) => !currentStates.has(name) && lastStates.get(name) !== notFoundState,
   );
   const statuses = await units.states([...changed, ...forgotten]);
-  return statuses.filter((unit) => stateWords(unit) !== lastStates.get(unit.name));
+  return statuses.filter((unit) => formatStates(unit) !== lastStates.get(unit.name));
 }
 
-const notFoundState = stateWords(unknownUnit(''));
+const notFoundState = formatStates(notFoundStatus(''));

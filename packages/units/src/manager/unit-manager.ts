@@ -110,7 +110,7 @@ export type UnitStatus = {
 };
 
 /** The status that a manager reports for an unknown unit. */
-export function unknownUnit(name: string): UnitStatus {
+export function notFoundStatus(name: string): UnitStatus {
   return {
     name,
     loadState: 'not-found',
@@ -126,7 +126,7 @@ export function unknownUnit(name: string): UnitStatus {
 }
 
 /** Formats the states that `onChange` compares, such as "loaded active running". */
-export function stateWords(
+export function formatStates(
   unit: Pick<UnitStatus, 'loadState' | 'activeState' | 'subState'>,
 ): string {
   return `${unit.loadState} ${unit.activeState} ${unit.subState}`;

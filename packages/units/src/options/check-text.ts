@@ -5,29 +5,29 @@ import { nearestName } from '@corral/kit';
 import { parseCalendar } from '../calendar/calendar.js';
 import { Unit, UnitError, parseTimeSpan, parseUnitFile } from '../files/unit-file.js';
 import type { Assignment } from '../files/unit-file.js';
-import { typeOf } from '../files/unit-name.js';
+import { unitType } from '../files/unit-name.js';
 import { splitWords } from './command-line.js';
 import {
-  ignoredNames,
+  findInvalidUnitNames,
   isCheck,
   isKnownCheck,
-  placeOfOption,
-  sectionsOf,
-  unknownSection,
+  suggestOptionFix,
+  sectionsForType,
+  describeUnknownSection,
 } from './known-options.js';
 import type { Sections } from './known-options.js';
 import {
-  actions,
-  foreignSections,
-  former,
-  heeded,
-  ignored,
-  ofServicesAlone,
-  refused,
+  actionOptions,
+  unsupportedSections,
+  removedOptions,
+  supportedOptions,
+  ignorableOptions,
+  serviceOnlyOptions,
+  unsupportedOptions,
 } from './option-names.js';
 import { readService } from './service.js';
 
-export type UnitFlaw = {
+export type UnitProblem = {
   readonly kind: 'line' | 'option' | 'value' | 'command';
   /** One-based. */
   readonly line: number;
@@ -48,8 +48,8 @@ export function checkUnitText(
   name: string,
   text: string,
   isComplete: boolean,
-): readonly UnitFlaw[] {
-  const problems: UnitFlaw[] = [];
+): readonly UnitProblem[] {
+  const problems: UnitProblem[] = [];
   let assignments: readonly Assignment[];
   try {
     assignments = parseUnitFile(text, '', (_, ignoredLine) => {
@@ -61,11 +61,11 @@ export function checkUnitText(
     const hint = 'systemd rejects the whole unit';
     return [{ kind: 'line', line, part: '', message: reason, hint }];
   }
-  const type = typeOf(name);
+  const type = unitType(name);
   const sections = knownSections(type);
   // systemd-networkd files have different options.
   if (sections === undefined) return problems.slice(0, problemsMax);
-  const add = (newProblems: readonly UnitFlaw[]): void =>
+  const add = (newProblems: readonly UnitProblem[]): void =>
     void problems.push(...newProblems.slice(0, problemsMax));
   const reportedSections = new Set<string>();
   for (const assignment of assignments) {
@@ -77,7 +77,7 @@ export function checkUnitText(
         sectionProblem(
           assignment.section,
           text,
-          unknownSection(assignment.section, type, sections),
+          describeUnknownSection(assignment.section, type, sections),
         ),
       );
       reportedSections.add(assignment.section);
@@ -93,7 +93,7 @@ export function checkUnitText(
   return problems.slice(0, problemsMax);
 }
 
-function sectionProblem(section: string, text: string, message: string): UnitFlaw {
+function sectionProblem(section: string, text: string, message: string): UnitProblem {
   const part = `[${section}]`;
   const line = text.split(/\r?\n/).findIndex((textLine) => textLine.trim() === part) + 1;
   const suggestion = nearestName(section, ['Unit', 'Service', 'Install']);
@@ -103,16 +103,18 @@ function sectionProblem(section: string, text: string, message: string): UnitFla
 
 function knownSections(type: string): Sections | undefined {
   if (['network', 'netdev', 'link'].includes(type)) return undefined;
-  const typeSection = Object.entries(foreignSections).find(([name]) => name.toLowerCase() === type);
+  const typeSection = Object.entries(unsupportedSections).find(
+    ([name]) => name.toLowerCase() === type,
+  );
   return {
-    ...sectionsOf(type),
+    ...sectionsForType(type),
     ...(typeSection === undefined ? {} : { [typeSection[0]]: typeSection[1] }),
   };
 }
 
-function checkAssignment(assignment: Assignment, sections: Sections): readonly UnitFlaw[] {
+function checkAssignment(assignment: Assignment, sections: Sections): readonly UnitProblem[] {
   const { section, key, line } = assignment;
-  const problem = (message: string, hint?: string): readonly UnitFlaw[] => [
+  const problem = (message: string, hint?: string): readonly UnitProblem[] => [
     { kind: 'option', line, part: key, message, ...(hint === undefined ? {} : { hint }) },
   ];
   if (isCheck(section, key)) {
@@ -120,7 +122,7 @@ function checkAssignment(assignment: Assignment, sections: Sections): readonly U
     return problem(`${key}= is ignored: systemd has no such condition`);
   }
   if (!isKnownOption(assignment, sections)) {
-    const correction = placeOfOption(key, sections);
+    const correction = suggestOptionFix(key, sections);
     const message = `${key}= in [${section}] is ignored: ${correction ?? 'systemd has no such option'}`;
     const suggestion = correction ?? nearestName(key, [...(sections[section] ?? [])]);
     return problem(
@@ -132,7 +134,7 @@ function checkAssignment(assignment: Assignment, sections: Sections): readonly U
   }
   if (section === 'Service' && /^Exec[A-Z]/.test(key)) return checkCommand(assignment);
   if (section === 'Service' && key === 'Environment') return checkEnvironment(assignment);
-  return ignoredNames(assignment).map(({ name, message }) => ({
+  return findInvalidUnitNames(assignment).map(({ name, message }) => ({
     kind: 'value',
     line,
     part: name,
@@ -142,9 +144,14 @@ function checkAssignment(assignment: Assignment, sections: Sections): readonly U
 
 function isKnownOption({ section, key }: Assignment, sections: Sections): boolean {
   if (sections[section]?.has(key) === true) return true;
-  if ([ignored, actions, refused, former].some((options) => options.has(key))) return true;
+  if (
+    [ignorableOptions, actionOptions, unsupportedOptions, removedOptions].some((options) =>
+      options.has(key),
+    )
+  )
+    return true;
   const runsPrograms = !['Unit', 'Install', 'Service', 'Timer', 'Path'].includes(section);
-  return runsPrograms && heeded.Service.has(key) && !ofServicesAlone.has(key);
+  return runsPrograms && supportedOptions.Service.has(key) && !serviceOnlyOptions.has(key);
 }
 
 function trySplitWords(value: string): readonly string[] | undefined {
@@ -155,7 +162,7 @@ function trySplitWords(value: string): readonly string[] | undefined {
   }
 }
 
-function checkCommand({ key, value, line }: Assignment): readonly UnitFlaw[] {
+function checkCommand({ key, value, line }: Assignment): readonly UnitProblem[] {
   const words = trySplitWords(value);
   if (words === undefined) return [unclosedQuoteProblem(key, line)];
   const [first = ''] = words;
@@ -183,7 +190,7 @@ function checkShellSyntax(
   key: string,
   line: number,
   words: readonly string[],
-): readonly UnitFlaw[] {
+): readonly UnitProblem[] {
   const shellWord = words.find(
     (word) => /^(?:\|\|?|&&?|<|\d?>>?(?:&\d)?)$/.test(word) || /(?:^|[^\\$])\$\(|`/.test(word),
   );
@@ -193,13 +200,13 @@ function checkShellSyntax(
   return [{ kind: 'command', line, part, message, hint: `write ${key}=/bin/sh -c '...'` }];
 }
 
-function unclosedQuoteProblem(key: string, line: number): UnitFlaw {
+function unclosedQuoteProblem(key: string, line: number): UnitProblem {
   const message = `a quote in ${key}= is never closed`;
   const hint = 'to continue a value on the next line, end the line with a backslash';
   return { kind: 'command', line, part: '', message, hint };
 }
 
-function checkEnvironment({ key, value, line }: Assignment): readonly UnitFlaw[] {
+function checkEnvironment({ key, value, line }: Assignment): readonly UnitProblem[] {
   const words = trySplitWords(value);
   if (words === undefined) return [unclosedQuoteProblem(key, line)];
   const invalidWord = words.find((word) => !/^([A-Za-z_]\w*=|%)/.test(word));
@@ -216,9 +223,9 @@ const skipsValueCheck = ({ section, key }: Assignment): boolean =>
   section === 'Service' ? key.startsWith('Exec') : !key.startsWith('StartLimit');
 
 /** Reports the values that systemd would ignore. */
-function checkServiceValues(unit: Unit): readonly UnitFlaw[] {
+function checkServiceValues(unit: Unit): readonly UnitProblem[] {
   if (unit.assignments.every(skipsValueCheck)) return [];
-  const problems: UnitFlaw[] = [];
+  const problems: UnitProblem[] = [];
   try {
     readService(unit, (_, ignoredLine) => {
       if (ignoredLine === undefined || skippedOptionPattern.test(ignoredLine.key ?? '')) return;
@@ -233,8 +240,8 @@ function checkServiceValues(unit: Unit): readonly UnitFlaw[] {
 }
 
 /** Reports invalid timer values. Skips values with a variable, which is substituted later. */
-function checkTimerValues(assignments: readonly Assignment[]): readonly UnitFlaw[] {
-  return assignments.flatMap(({ section, key, value, line }): UnitFlaw[] => {
+function checkTimerValues(assignments: readonly Assignment[]): readonly UnitProblem[] {
+  return assignments.flatMap(({ section, key, value, line }): UnitProblem[] => {
     if (section !== 'Timer' || value === '' || /[%$]/.test(value)) return [];
     const isCalendar = key === 'OnCalendar';
     if (!isCalendar && !/^On\w+Sec$/.test(key)) return [];
@@ -246,7 +253,7 @@ function checkTimerValues(assignments: readonly Assignment[]): readonly UnitFlaw
 }
 
 /** Reports a missing or repeated ExecStart=, for which systemd rejects the service. Needs the complete unit. */
-function checkExecStart(unit: Unit, text: string): readonly UnitFlaw[] {
+function checkExecStart(unit: Unit, text: string): readonly UnitProblem[] {
   const starts = unit.list('Service', 'ExecStart');
   const type = unit.get('Service', 'Type');
   const second = starts[1];
@@ -264,7 +271,7 @@ function checkExecStart(unit: Unit, text: string): readonly UnitFlaw[] {
 }
 
 /** A mount unit must be named after its mount point. */
-function checkMountName(unit: Unit): readonly UnitFlaw[] {
+function checkMountName(unit: Unit): readonly UnitProblem[] {
   const whereOption = unit.list('Mount', 'Where').at(-1);
   if (whereOption === undefined || /[%$]/.test(whereOption.value)) return [];
   const name = `${escapePath(whereOption.value)}.mount`;

@@ -75,7 +75,7 @@ export const statusNames: Readonly<Record<number, string>> = {
 };
 
 /** Returns the option's exit codes, such as "3", and signals, such as "SIGKILL". */
-export function readStatuses(values: OptionValues, key: string): ReadonlySet<string> {
+export function readExitStatuses(values: OptionValues, key: string): ReadonlySet<string> {
   const words = values.list(key, () => undefined).flatMap((value) => value.split(/\s+/));
   return new Set(
     words.flatMap((word) => {

@@ -1,17 +1,23 @@
 // Decides which options a unit may have, and words the warnings for the rest. Like systemd, it
 // ignores unknown options, unless the unit would behave differently without them.
-import { checks, uncheckable } from '../conditions/checks.js';
-import { UnitError, perhapsContinued } from '../files/unit-file.js';
+import { checks, unsupportedChecks } from '../conditions/checks.js';
+import { UnitError, continuationHint } from '../files/unit-file.js';
 import type { Assignment, Unit } from '../files/unit-file.js';
-import { isUnitName, typeOf } from '../files/unit-name.js';
-import { actions, harmless, heeded, ignored, refused } from './option-names.js';
+import { isUnitName, unitType } from '../files/unit-name.js';
+import {
+  actionOptions,
+  harmlessValues,
+  supportedOptions,
+  ignorableOptions,
+  unsupportedOptions,
+} from './option-names.js';
 import { isRelation } from './relations.js';
 
 export type Sections = Readonly<Record<string, ReadonlySet<string>>>;
 
 /** Returns the sections that a unit of this type may have. */
-export function sectionsOf(type: string): Sections {
-  const { Unit, Install, ...typeSections } = heeded;
+export function sectionsForType(type: string): Sections {
+  const { Unit, Install, ...typeSections } = supportedOptions;
   const typeSection = Object.entries(typeSections).find(
     ([section]) => section.toLowerCase() === type,
   );
@@ -26,10 +32,10 @@ export function sectionsOf(type: string): Sections {
  * Returns a warning, with file and line, for each ignored setting. Throws UnitError for an
  * unsupported option without which the service would behave differently.
  */
-export function ignoredOptions(unit: Unit): readonly string[] {
+export function ignoredOptionWarnings(unit: Unit): readonly string[] {
   const warnings = [...unit.ignored];
-  const type = typeOf(unit.name);
-  const sections = sectionsOf(type);
+  const type = unitType(unit.name);
+  const sections = sectionsForType(type);
   const reportedSections = new Set<string>();
   unit.assignments.forEach((assignment, index) => {
     const { section, key, file, line } = assignment;
@@ -38,18 +44,19 @@ export function ignoredOptions(unit: Unit): readonly string[] {
     const options = sections[section];
     if (options === undefined) {
       if (!reportedSections.has(`${file} ${section}`))
-        warnings.push(`${location}: ${unknownSection(section, type, sections)}`);
+        warnings.push(`${location}: ${describeUnknownSection(section, type, sections)}`);
       reportedSections.add(`${file} ${section}`);
     } else if (isUnsupported(assignment) && isInEffect(unit, assignment)) {
       const reason = 'is not supported by the embedded supervisor';
       throw new UnitError('E_UNIT_UNSUPPORTED', `${location}: [${section}] ${key}= ${reason}`);
     } else if (
       isUnsupported(assignment) ||
-      (actions.has(key) && ['', 'none'].includes(assignment.value))
+      (actionOptions.has(key) && ['', 'none'].includes(assignment.value))
     ) {
       // The option was reset later, or its value has no effect.
     } else if (options.has(key)) {
-      for (const { message } of ignoredNames(assignment)) warnings.push(`${location}: ${message}`);
+      for (const { message } of findInvalidUnitNames(assignment))
+        warnings.push(`${location}: ${message}`);
     } else if (!isCheck(section, key)) {
       warnings.push(
         `${location}: ${describeUnknownOption(assignment, unit.assignments[index - 1], sections)}`,
@@ -63,24 +70,24 @@ export function ignoredOptions(unit: Unit): readonly string[] {
 
 /** A socket unit's Exec… commands are unsupported, because they would run alongside its service. */
 function isUnsupported({ section, key }: Assignment): boolean {
-  return refused.has(key) || (section === 'Socket' && key.startsWith('Exec'));
+  return unsupportedOptions.has(key) || (section === 'Socket' && key.startsWith('Exec'));
 }
 
 /** False if the option was reset later, or only requests the default behavior. */
 function isInEffect(unit: Unit, { section, key }: Assignment): boolean {
   const value = unit.get(section, key);
-  return value !== undefined && harmless.get(key)?.test(value) !== true;
+  return value !== undefined && harmlessValues.get(key)?.test(value) !== true;
 }
 
 export function isKnownCheck(name: string): boolean {
-  return checks.has(name) || uncheckable.has(name);
+  return checks.has(name) || unsupportedChecks.has(name);
 }
 
 export function isCheck(section: string, key: string): boolean {
   return section === 'Unit' && /^(Condition|Assert)[A-Z]/.test(key);
 }
 
-export function unknownSection(section: string, type: string, sections: Sections): string {
+export function describeUnknownSection(section: string, type: string, sections: Sections): string {
   const intended = Object.keys(sections).find(
     (name) => normalizeName(name) === normalizeName(section),
   );
@@ -95,16 +102,16 @@ function describeUnknownOption(
   sections: Sections,
 ): string {
   const option = `${key}= in [${section}] is ignored`;
-  if (ignored.has(key)) return `${option}: process nodes do not support it`;
-  if (actions.has(key))
+  if (ignorableOptions.has(key)) return `${option}: process nodes do not support it`;
+  if (actionOptions.has(key))
     return `${option}: a unit cannot shut down or reboot a process node this way`;
   if (!/^[A-Za-z]+$/.test(key))
-    return `"${key}=${value}" is ignored: it is not an option${perhapsContinued(previous)}`;
-  return `${option}: ${placeOfOption(key, sections) ?? 'there is no such option here'}`;
+    return `"${key}=${value}" is ignored: it is not an option${continuationHint(previous)}`;
+  return `${option}: ${suggestOptionFix(key, sections) ?? 'there is no such option here'}`;
 }
 
 /** Says which section an option belongs in, or how it is spelled. Returns undefined if no option is similar. */
-export function placeOfOption(key: string, sections: Sections): string | undefined {
+export function suggestOptionFix(key: string, sections: Sections): string | undefined {
   const entries = Object.entries(sections);
   const otherSection = entries.find(([, options]) => options.has(key))?.[0];
   if (otherSection !== undefined) return `it belongs in [${otherSection}]`;
@@ -119,13 +126,13 @@ function normalizeName(name: string): string {
 }
 
 const optionsByNormalizedName: ReadonlyMap<string, string> = new Map(
-  Object.values(heeded).flatMap((options) =>
+  Object.values(supportedOptions).flatMap((options) =>
     [...options].map((option) => [normalizeName(option), option]),
   ),
 );
 
 /** Finds the entries of a dependency option that are not valid unit names. */
-export function ignoredNames({
+export function findInvalidUnitNames({
   section,
   key,
   value,

@@ -1,12 +1,12 @@
 // The options that units may have, and all other service options of systemd 252, grouped by how
 // they are treated. docs/cloud-configs.md has the same information as a table.
-import { folderOptions } from './service-folders.js';
+import { directoryOptions } from './service-folders.js';
 import { limitOptions } from './service-limits.js';
 
 const splitNames = (text: string): readonly string[] => text.trim().split(/\s+/);
 
 /** Options that are implemented, or that make no difference on a node that is only a directory. */
-export const heeded = {
+export const supportedOptions = {
   Unit: new Set(
     splitNames(`
       Description Documentation SourcePath
@@ -35,7 +35,7 @@ export const heeded = {
       TTYVTDisallocate UtmpIdentifier UtmpMode TasksMax Slice Delegate MountFlags TimeoutCleanSec
       CPUAccounting MemoryAccounting IOAccounting BlockIOAccounting TasksAccounting IPAccounting`),
     ...limitOptions,
-    ...folderOptions,
+    ...directoryOptions,
   ]),
   Socket: new Set(
     splitNames(
@@ -58,7 +58,7 @@ export const heeded = {
 } satisfies Readonly<Record<string, ReadonlySet<string>>>;
 
 /** Valid systemd options that are ignored, because the service behaves the same without them. */
-export const ignored: ReadonlySet<string> = new Set(
+export const ignorableOptions: ReadonlySet<string> = new Set(
   splitNames(`
     JoinsNamespaceOf JobTimeoutSec JobRunningTimeoutSec
     JobTimeoutRebootArgument FailureActionExitStatus SuccessActionExitStatus RebootArgument
@@ -93,7 +93,7 @@ export const ignored: ReadonlySet<string> = new Set(
 );
 
 /** Options for which only the value `none` matches the behavior of a process node. */
-export const actions: ReadonlySet<string> = new Set(
+export const actionOptions: ReadonlySet<string> = new Set(
   splitNames('StartLimitAction FailureAction SuccessAction JobTimeoutAction'),
 );
 
@@ -101,7 +101,7 @@ export const actions: ReadonlySet<string> = new Set(
  * Options that cannot be ignored, because the unit's program would see different files or start at
  * different times.
  */
-export const refused: ReadonlySet<string> = new Set(
+export const unsupportedOptions: ReadonlySet<string> = new Set(
   splitNames(`
     RootDirectory RootImage RootImageOptions RootHash RootHashSignature RootVerity
     ExtensionDirectories ExtensionImages MountImages BindPaths BindReadOnlyPaths TemporaryFileSystem
@@ -112,7 +112,7 @@ export const refused: ReadonlySet<string> = new Set(
 );
 
 /** The sections of the unit types that process nodes do not support. */
-export const foreignSections: Readonly<Record<string, ReadonlySet<string>>> = {
+export const unsupportedSections: Readonly<Record<string, ReadonlySet<string>>> = {
   Mount: new Set(
     splitNames(`What Where Type Options SloppyOptions LazyUnmount ReadWriteOnly ForceUnmount DirectoryMode
       TimeoutSec`),
@@ -124,7 +124,7 @@ export const foreignSections: Readonly<Record<string, ReadonlySet<string>>> = {
 };
 
 /** Options that CoreOS's systemd had, but later versions removed. */
-export const former: ReadonlySet<string> = new Set(
+export const removedOptions: ReadonlySet<string> = new Set(
   splitNames('Capabilities NetClass TCPWrapName BusPolicy SysVStartPriority FsckPassNo'),
 );
 
@@ -132,7 +132,7 @@ export const former: ReadonlySet<string> = new Set(
  * Options that only [Service] accepts. Other sections that run programs accept the remaining
  * service options too.
  */
-export const ofServicesAlone: ReadonlySet<string> = new Set(
+export const serviceOnlyOptions: ReadonlySet<string> = new Set(
   splitNames(`
     Type ExecCondition ExecStart ExecReload Restart RestartSec SuccessExitStatus
     RestartPreventExitStatus RestartForceExitStatus RemainAfterExit TimeoutStartSec PIDFile GuessMainPID
@@ -140,7 +140,7 @@ export const ofServicesAlone: ReadonlySet<string> = new Set(
 );
 
 /** Values for which an unsupported option is accepted, because they request what a process node does anyway. */
-export const harmless: ReadonlyMap<string, RegExp> = new Map([
+export const harmlessValues: ReadonlyMap<string, RegExp> = new Map([
   ['ExitType', /^main$/],
   ['OnClockChange', /^(no|n|false|f|off|0)$/i],
   ['OnTimezoneChange', /^(no|n|false|f|off|0)$/i],

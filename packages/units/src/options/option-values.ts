@@ -16,14 +16,14 @@ export class OptionValues {
   }
 
   /** Returns a time span in milliseconds. */
-  span(keys: readonly Key[], fallback: number): number {
+  timeSpan(keys: readonly Key[], fallback: number): number {
     return this.#lastValid(keys, parseTimeSpan, 'a time such as 5 or 1min 30s') ?? fallback;
   }
 
   /** A timeout of 0 means no timeout. */
   timeout(key: string, fallback: number): number {
     const keys = [key, 'TimeoutSec'].map((name): Key => ['Service', name]);
-    const value = this.span(keys, fallback);
+    const value = this.timeSpan(keys, fallback);
     return value === 0 ? Infinity : value;
   }
 
@@ -33,7 +33,7 @@ export class OptionValues {
     return this.#lastValid(keys, parse, 'a number') ?? fallback;
   }
 
-  isSet(key: string, fallback: boolean, section = 'Service'): boolean {
+  boolean(key: string, fallback: boolean, section = 'Service'): boolean {
     return this.#lastValid([[section, key]], parseBoolean, 'yes or no') ?? fallback;
   }
 
@@ -47,15 +47,19 @@ export class OptionValues {
   }
 
   /** Returns an integer between `min` and `max`, inclusive. */
-  whole(key: string, min: number, max: number): number | undefined {
+  integer(key: string, min: number, max: number): number | undefined {
     const parse = (text: string): number | undefined => {
       const number = /^[+-]?\d+$/.test(text) ? Number(text) : NaN;
       return number >= min && number <= max ? number : undefined;
     };
-    return this.parsed(key, parse, `a number from ${min} to ${max}`);
+    return this.parseWith(key, parse, `a number from ${min} to ${max}`);
   }
 
-  parsed<T>(key: string, parse: (text: string) => T | undefined, expected: string): T | undefined {
+  parseWith<T>(
+    key: string,
+    parse: (text: string) => T | undefined,
+    expected: string,
+  ): T | undefined {
     return this.#lastValid([['Service', key]], parse, expected);
   }
 

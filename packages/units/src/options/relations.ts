@@ -40,7 +40,7 @@ export const noRelations = Object.fromEntries(
 };
 
 /** Like systemd, ignores entries that are not valid unit names. */
-export function relationsOf(unit: Unit, specifiers: Omit<SpecifierValues, 'unit'>): Relations {
+export function readRelations(unit: Unit, specifiers: Omit<SpecifierValues, 'unit'>): Relations {
   const relations: Record<Relation, readonly string[]> = { ...noRelations };
   for (const option of relationOptions) {
     const aliases = Object.keys(legacyNames).filter((name) => legacyNames[name] === option);

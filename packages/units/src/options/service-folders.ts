@@ -3,13 +3,13 @@
 // named in its environment. (systemd.exec(5), SANDBOXING)
 import { chmodSync, chownSync, mkdirSync, rmSync } from 'node:fs';
 import { errorMessage } from '@corral/kit';
-import { isThere, resolveBelow } from '../files/rooted.js';
+import { pathExists, resolveInRoot } from '../files/rooted.js';
 import type { Unit } from '../files/unit-file.js';
 import type { Account } from '../processes/accounts.js';
 import { CannotRun } from '../processes/cannot-run.js';
 import type { OptionValues } from './option-values.js';
 
-export type ServiceFolder = {
+export type ServiceDirectory = {
   /** The path as the unit sees it. */
   readonly path: string;
   readonly variable: (typeof directoryKinds)[number][2];
@@ -27,10 +27,10 @@ const directoryKinds = [
   ['LogsDirectory', '/var/log', 'LOGS_DIRECTORY'],
   ['ConfigurationDirectory', '/etc', 'CONFIGURATION_DIRECTORY'],
 ] as const;
-export const folderOptions = directoryKinds.flatMap(([key]) => [key, `${key}Mode`]);
+export const directoryOptions = directoryKinds.flatMap(([key]) => [key, `${key}Mode`]);
 
-export function readFolders(unit: Unit, values: OptionValues): readonly ServiceFolder[] {
-  const preserve = values.parsed(
+export function readDirectories(unit: Unit, values: OptionValues): readonly ServiceDirectory[] {
+  const preserve = values.parseWith(
     'RuntimeDirectoryPreserve',
     (text) => removalByPreserveValue[text],
     Object.keys(removalByPreserveValue).join(', '),
@@ -39,7 +39,7 @@ export function readFolders(unit: Unit, values: OptionValues): readonly ServiceF
     const mode = values.mode(`${key}Mode`) ?? 0o755;
     const removal = key === 'RuntimeDirectory' ? (preserve ?? 'always') : 'never';
     const isOwnedByUser = key !== 'ConfigurationDirectory';
-    return unit.names('Service', key).flatMap((name): ServiceFolder[] => {
+    return unit.names('Service', key).flatMap((name): ServiceDirectory[] => {
       if (isRelativeSubpath(name))
         return [{ path: `${base}/${name}`, variable, mode, goes: removal, isUsers: isOwnedByUser }];
       values.warn(key, `is ignored: "${name}" is not a path under ${base}`);
@@ -48,20 +48,20 @@ export function readFolders(unit: Unit, values: OptionValues): readonly ServiceF
   });
 }
 
-const removalByPreserveValue: Readonly<Record<string, ServiceFolder['goes']>> = {
+const removalByPreserveValue: Readonly<Record<string, ServiceDirectory['goes']>> = {
   no: 'always',
   restart: 'unless-restarted',
   yes: 'never',
 };
 
-export function makeFolders(
-  directories: readonly ServiceFolder[],
+export function createDirectories(
+  directories: readonly ServiceDirectory[],
   root: string,
   account: Account | undefined,
 ): void {
   for (const { path, variable, mode, isUsers: isOwnedByUser } of directories) {
     try {
-      const hostPath = resolveBelow(root, path);
+      const hostPath = resolveInRoot(root, path);
       mkdirSync(hostPath, { recursive: true });
       chmodSync(hostPath, mode);
       if (account !== undefined && isOwnedByUser) tryChown(hostPath, account);
@@ -72,21 +72,21 @@ export function makeFolders(
 }
 
 /** Removes the directories that do not outlive the service. */
-export function removeFolders(
-  directories: readonly ServiceFolder[],
+export function removeDirectories(
+  directories: readonly ServiceDirectory[],
   root: string,
   isRestarting: boolean,
 ): void {
   for (const { path, goes: removal } of directories) {
     if (removal === 'never' || (isRestarting && removal === 'unless-restarted')) continue;
-    const hostPath = resolveBelow(root, path, { followLast: false });
-    if (isThere(hostPath)) rmSync(hostPath, { recursive: true, force: true });
+    const hostPath = resolveInRoot(root, path, { followLast: false });
+    if (pathExists(hostPath)) rmSync(hostPath, { recursive: true, force: true });
   }
 }
 
 /** `mapPath` converts a path to the one that the program must use. */
-export function folderEnvironment(
-  directories: readonly ServiceFolder[],
+export function directoryEnvironment(
+  directories: readonly ServiceDirectory[],
   mapPath: (path: string) => string,
 ): Record<string, string> {
   const environment: Record<string, string> = {};

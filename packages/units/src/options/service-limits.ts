@@ -36,21 +36,21 @@ const schedulingClasses = ['none', 'realtime', 'best-effort', 'idle'];
  * Returns the shell commands that apply the limits and priorities to the shell's own process, or
  * undefined if the unit sets none.
  */
-export function readSetup(values: OptionValues): string | undefined {
+export function readSetupScript(values: OptionValues): string | undefined {
   const lines = Object.entries(limits).flatMap(([name, limit]) => {
     const range = readLimit(`Limit${name}`, limit, values);
     return range === undefined ? [] : [`prlimit --pid $$ --${name.toLowerCase()}=${range}`];
   });
-  const nice = values.whole('Nice', -20, 19);
+  const nice = values.integer('Nice', -20, 19);
   if (nice !== undefined) lines.push(`renice -n ${nice} -p $$ >/dev/null`);
-  const score = values.whole('OOMScoreAdjust', -1000, 1000);
+  const score = values.integer('OOMScoreAdjust', -1000, 1000);
   if (score !== undefined) lines.push(`echo ${score} >/proc/$$/oom_score_adj`);
-  const level = values.whole('IOSchedulingPriority', 0, 7);
+  const level = values.integer('IOSchedulingPriority', 0, 7);
   const parse = (text: string): number | undefined => {
     const number = /^[0-3]$/.test(text) ? Number(text) : schedulingClasses.indexOf(text);
     return number < 0 ? undefined : number;
   };
-  const ioClass = values.parsed('IOSchedulingClass', parse, schedulingClasses.join(', '));
+  const ioClass = values.parseWith('IOSchedulingClass', parse, schedulingClasses.join(', '));
   if (ioClass !== undefined || level !== undefined) {
     const hasLevels = ioClass !== 0 && ioClass !== 3;
     const levelFlag = hasLevels ? ` -n ${level ?? 4}` : '';
@@ -66,7 +66,7 @@ function readLimit(key: string, limit: Limit, values: OptionValues): string | un
     const parts = text.split(':').map((part) => parseAmount(part, limit.kind));
     return parts.length > 2 || parts.includes(undefined) ? undefined : parts;
   };
-  const amounts = values.parsed(key, parse, expected);
+  const amounts = values.parseWith(key, parse, expected);
   if (amounts === undefined) return undefined;
   const [soft = 0, hard = soft] = amounts;
   const max = hardLimit(limit.title);

@@ -16,11 +16,11 @@ const journalPattern = /^(journal|syslog|kmsg)(\+console)?$/;
 const modes = { file: 'write', append: 'append', truncate: 'truncate' } as const;
 
 export function readStdio(values: OptionValues): ServiceStdio {
-  const input = values.parsed('StandardInput', parseInput, 'null or file:/PATH');
+  const input = values.parseWith('StandardInput', parseInput, 'null or file:/PATH');
   if (input === 'tty') values.warn('StandardInput', 'reads nothing: a node has no terminal');
   const expected = 'journal, null, inherit, file:/PATH, append:/PATH or truncate:/PATH';
   const read = (key: string): Output | 'inherit' | undefined => {
-    const output = values.parsed(key, parseOutput, expected);
+    const output = values.parseWith(key, parseOutput, expected);
     if (output !== 'tty') return output;
     values.warn(key, 'goes to the log: a node has no terminal');
     return 'log';

@@ -4,12 +4,12 @@ import { UnitError, parseBoolean } from '../files/unit-file.js';
 import type { Assignment, OnIgnored, Unit } from '../files/unit-file.js';
 import { parseExecLine, splitWords } from './command-line.js';
 import type { ExecLine } from './command-line.js';
-import { readStatuses } from './exit-statuses.js';
-import { ignoredOptions } from './known-options.js';
+import { readExitStatuses } from './exit-statuses.js';
+import { ignoredOptionWarnings } from './known-options.js';
 import { OptionValues } from './option-values.js';
-import { readFolders } from './service-folders.js';
-import type { ServiceFolder } from './service-folders.js';
-import { readSetup } from './service-limits.js';
+import { readDirectories } from './service-folders.js';
+import type { ServiceDirectory } from './service-folders.js';
+import { readSetupScript } from './service-limits.js';
 import { readStdio } from './service-stdio.js';
 import type { ServiceStdio } from './service-stdio.js';
 
@@ -78,7 +78,7 @@ export type Service = {
   readonly workingDirectory: string | undefined;
   readonly umask: number | undefined;
   readonly stdio: ServiceStdio;
-  readonly folders: readonly ServiceFolder[];
+  readonly folders: readonly ServiceDirectory[];
   /** Shell commands that apply limits and priorities to the shell's own process. */
   readonly setup: string | undefined;
   readonly user: string | undefined;
@@ -94,7 +94,7 @@ export type Service = {
  * UnitError if the unit cannot run as configured.
  */
 export function readService(unit: Unit, onIgnored: OnIgnored = () => undefined): Service {
-  const warnings = ignoredOptions(unit);
+  const warnings = ignoredOptionWarnings(unit);
   for (const warning of warnings) onIgnored(warning);
   const values = new OptionValues(unit, onIgnored);
   const type = readType(unit, values);
@@ -117,21 +117,21 @@ export function readService(unit: Unit, onIgnored: OnIgnored = () => undefined):
     type,
     ...commands,
     restart,
-    restartMs: values.span([['Service', 'RestartSec']], 100),
-    successExitStatus: readStatuses(values, 'SuccessExitStatus'),
-    restartPreventExitStatus: readStatuses(values, 'RestartPreventExitStatus'),
-    restartForceExitStatus: readStatuses(values, 'RestartForceExitStatus'),
-    remainAfterExit: values.isSet('RemainAfterExit', false),
+    restartMs: values.timeSpan([['Service', 'RestartSec']], 100),
+    successExitStatus: readExitStatuses(values, 'SuccessExitStatus'),
+    restartPreventExitStatus: readExitStatuses(values, 'RestartPreventExitStatus'),
+    restartForceExitStatus: readExitStatuses(values, 'RestartForceExitStatus'),
+    remainAfterExit: values.boolean('RemainAfterExit', false),
     timeoutStartMs: values.timeout('TimeoutStartSec', type === 'oneshot' ? Infinity : 90_000),
     timeoutStopMs: values.timeout('TimeoutStopSec', 90_000),
-    runtimeMsMax: values.span([['Service', 'RuntimeMaxSec']], Infinity),
+    runtimeMsMax: values.timeSpan([['Service', 'RuntimeMaxSec']], Infinity),
     killMode: values.oneOf('KillMode', killModes, 'control-group'),
     killSignal: values.signal('KillSignal', 'SIGTERM'),
     finalKillSignal: values.signal('FinalKillSignal', 'SIGKILL'),
-    sendSigkill: values.isSet('SendSIGKILL', true),
-    sendSighup: values.isSet('SendSIGHUP', false),
+    sendSigkill: values.boolean('SendSIGKILL', true),
+    sendSighup: values.boolean('SendSIGHUP', false),
     pidFile: readPidFile(unit),
-    guessMainPid: values.isSet('GuessMainPID', true),
+    guessMainPid: values.boolean('GuessMainPID', true),
     ...readNotifyOptions(type, values),
     environment: values.list('Environment', splitWords),
     environmentFiles: unit.list('Service', 'EnvironmentFile').map(({ value }) => value),
@@ -139,8 +139,8 @@ export function readService(unit: Unit, onIgnored: OnIgnored = () => undefined):
     workingDirectory: unit.get('Service', 'WorkingDirectory'),
     umask: values.mode('UMask'),
     stdio: readStdio(values),
-    folders: readFolders(unit, values),
-    setup: readSetup(values),
+    folders: readDirectories(unit, values),
+    setup: readSetupScript(values),
     user: unit.get('Service', 'User'),
     group: unit.get('Service', 'Group'),
     permissionsStartOnly:
@@ -194,7 +194,7 @@ function readStartLimit(values: OptionValues): Pick<Service, 'startLimitBurst' |
       ],
       5,
     ),
-    startLimitMs: values.span(
+    startLimitMs: values.timeSpan(
       [
         ['Unit', 'StartLimitIntervalSec'],
         ['Unit', 'StartLimitInterval'],
@@ -229,7 +229,7 @@ function readNotifyOptions(
   type: ServiceType,
   values: OptionValues,
 ): Pick<Service, 'hasNotifySocket' | 'watchdogMs' | 'watchdogSignal'> {
-  const watchdogMs = values.span([['Service', 'WatchdogSec']], 0);
+  const watchdogMs = values.timeSpan([['Service', 'WatchdogSec']], 0);
   const needsNotify = type === 'notify' || watchdogMs > 0;
   const access = values.oneOf('NotifyAccess', notifyAccessValues, needsNotify ? 'main' : 'none');
   return {
@@ -240,7 +240,7 @@ function readNotifyOptions(
 }
 
 /** Every command that the service may run. */
-export function allLines(service: Service): readonly ExecLine[] {
+export function allExecLines(service: Service): readonly ExecLine[] {
   const { execCondition, execStartPre, execStart, execStartPost } = service;
   const { execReload, execStop, execStopPost } = service;
   const starting = [execCondition, execStartPre, execStart, execStartPost];

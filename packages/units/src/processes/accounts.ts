@@ -1,7 +1,7 @@
 // Looks up the accounts for User= and Group= in a root directory. (passwd(5), group(5),
 // systemd.exec(5))
 import { readNodeFile } from '../files/limited.js';
-import { isThere, resolveBelow } from '../files/rooted.js';
+import { pathExists, resolveInRoot } from '../files/rooted.js';
 import { CannotRun } from './cannot-run.js';
 
 export type Account = {
@@ -53,8 +53,8 @@ function findUser(root: string, user: string): Account {
 
 /** Finds an entry by name, or else by numeric ID. */
 function findEntry(root: string, file: string, nameOrId: string): readonly string[] | undefined {
-  const hostPath = resolveBelow(root, file);
-  if (!isThere(hostPath)) return undefined;
+  const hostPath = resolveInRoot(root, file);
+  if (!pathExists(hostPath)) return undefined;
   const lines = readNodeFile(hostPath, file)
     .toString()
     .split('\n')

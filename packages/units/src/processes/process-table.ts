@@ -20,9 +20,9 @@ const attemptsMax = 300;
 const sleepCell = new Int32Array(new SharedArrayBuffer(4));
 
 /** Finds the processes that were started with this INVOCATION_ID in their environment. Excludes zombies. */
-export function processesOf(invocation: string): readonly ListedProcess[] {
+export function findInvocationProcesses(invocation: string): readonly ListedProcess[] {
   const marker = `INVOCATION_ID=${invocation}`;
-  return pids().flatMap((pid) => {
+  return listPids().flatMap((pid) => {
     const entry = readEnvironment(pid).includes(marker) ? readProcess(pid) : undefined;
     return entry === undefined ? [] : [entry];
   });
@@ -56,14 +56,16 @@ function hasNoEnvironment(pid: number): boolean {
 }
 
 /** Returns undefined if the process has exited. */
-export function readFamily(pid: number): Pick<ListedProcess, 'parent' | 'group'> | undefined {
+export function readParentAndGroup(
+  pid: number,
+): Pick<ListedProcess, 'parent' | 'group'> | undefined {
   const [state, parent, group] = readStatFields(pid);
   if (state === undefined || state === 'Z' || state === 'X') return undefined;
   return { parent: Number(parent), group: Number(group) };
 }
 
 function readProcess(pid: number): ListedProcess | undefined {
-  const ids = readFamily(pid);
+  const ids = readParentAndGroup(pid);
   if (ids === undefined) return undefined;
   const namespacePids = /^NSpid:(.*)$/m
     .exec(readProcFile(pid, 'status') ?? '')?.[1]
@@ -74,12 +76,15 @@ function readProcess(pid: number): ListedProcess | undefined {
 }
 
 /** Finds the process whose ID is `inside` in the PID namespace of `referencePid`. */
-export function findBeside(referencePid: number, inside: number): ListedProcess | undefined {
+export function findInSameNamespace(
+  referencePid: number,
+  inside: number,
+): ListedProcess | undefined {
   const namespace = readPidNamespace(referencePid);
   if (namespace === undefined) return undefined;
   const isMatch = (pid: number): boolean =>
     readPidNamespace(pid) === namespace && readProcess(pid)?.inside === inside;
-  const hostPid = pids().find(isMatch);
+  const hostPid = listPids().find(isMatch);
   return hostPid === undefined ? undefined : readProcess(hostPid);
 }
 
@@ -91,7 +96,7 @@ function readPidNamespace(pid: number): string | undefined {
   }
 }
 
-export function pids(): readonly number[] {
+export function listPids(): readonly number[] {
   return readdirSync('/proc')
     .filter((name) => /^\d+$/.test(name))
     .map(Number);

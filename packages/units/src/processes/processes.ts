@@ -8,7 +8,7 @@ import type { Account } from './accounts.js';
 import { CannotRun } from './cannot-run.js';
 import { openNotifySocket } from './notify-socket.js';
 import type { NotifySocket } from './notify-socket.js';
-import { pids, processesOf, readFamily } from './process-table.js';
+import { listPids, findInvocationProcesses, readParentAndGroup } from './process-table.js';
 import type { ListedProcess, ProgramIds } from './process-table.js';
 
 export type ProcessRequest = {
@@ -112,8 +112,8 @@ export const machineProcesses: Processes = {
     }
     return hasLiveMember(group);
   },
-  isProcessAlive: (pid) => readFamily(pid) !== undefined,
-  processesOf,
+  isProcessAlive: (pid) => readParentAndGroup(pid) !== undefined,
+  processesOf: findInvocationProcesses,
   listen: openNotifySocket,
 };
 
@@ -234,7 +234,7 @@ function sendSignal(target: number, signal: NodeJS.Signals): void {
 /** Unreaped zombies keep a group ID alive, but do not count as members. */
 function hasLiveMember(group: number): boolean {
   try {
-    return pids().some((pid) => readFamily(pid)?.group === group);
+    return listPids().some((pid) => readParentAndGroup(pid)?.group === group);
   } catch {
     return true;
   }

@@ -1,23 +1,23 @@
 // Runs a program on this machine to completion.
 import { execFile } from 'node:child_process';
 
-export type Finished = {
+export type ProgramResult = {
   /** 127 if the program does not exist. */
   readonly code: number;
   readonly output: string;
 };
 
 /** Runs a program to completion, with `input` on its stdin. The output combines stdout and stderr. */
-export type Run = (
+export type ProgramRunner = (
   program: string,
   args: readonly string[],
   options?: { readonly input?: string },
-) => Promise<Finished>;
+) => Promise<ProgramResult>;
 
 /** Large enough for `systemctl show` of all units. */
 const outputBytesMax = 64 * 1024 * 1024;
 
-export const runProgram: Run = (program, args, options = {}) =>
+export const runProgram: ProgramRunner = (program, args, options = {}) =>
   new Promise((resolve) => {
     const limits = { maxBuffer: outputBytesMax };
     const child = execFile(program, args, limits, (error, stdout, stderr) => {

@@ -1,34 +1,34 @@
 // Parses a unit's log into journal entries, from both its programs and the supervisor, and formats
 // them. A program's line without a timestamp inherits that of the previous line.
-import { isOfSupervisor } from '../services/unit-journal.js';
+import { isSupervisorLine } from '../services/unit-journal.js';
 
-export type Entry = {
+export type JournalEntry = {
   readonly unit: string;
   /** In milliseconds since the Unix epoch. */
   readonly time: number;
-  readonly isOfSupervisor: boolean;
+  readonly isFromSupervisor: boolean;
   readonly isWarning: boolean;
   readonly message: string;
 };
 
 /** `previousTime` is the timestamp of the line that precedes `lines`. */
-export function entriesOf(
+export function parseEntries(
   unit: string,
   lines: readonly string[],
-  { before, now }: { readonly before: number | undefined; readonly now: number },
-): readonly Entry[] {
+  { previousTime, now }: { readonly previousTime: number | undefined; readonly now: number },
+): readonly JournalEntry[] {
   const texts = lines.filter((line) => line !== '');
   let time =
-    before ?? texts.map(parseTimestamp).find((timestamp) => timestamp !== undefined) ?? now;
+    previousTime ?? texts.map(parseTimestamp).find((timestamp) => timestamp !== undefined) ?? now;
   return texts.map((line) => {
     time = parseTimestamp(line) ?? time;
-    const fields = isOfSupervisor(line) ? parseFields(line) : undefined;
+    const fields = isSupervisorLine(line) ? parseFields(line) : undefined;
     if (fields === undefined) {
-      return { unit, time, isOfSupervisor: false, isWarning: false, message: line };
+      return { unit, time, isFromSupervisor: false, isWarning: false, message: line };
     }
     const { msg, reason, level } = fields;
     const message = `${msg ?? ''}${reason === undefined ? '' : ` (${reason})`}`;
-    return { unit, time, isOfSupervisor: true, isWarning: level !== 'info', message };
+    return { unit, time, isFromSupervisor: true, isWarning: level !== 'info', message };
   });
 }
 
@@ -48,13 +48,13 @@ function parseTimestamp(line: string): number | undefined {
   return Number.isNaN(time) ? undefined : time;
 }
 
-export const formats = ['short', 'short-iso', 'cat', 'json'] as const;
-export type Format = (typeof formats)[number];
+export const outputFormats = ['short', 'short-iso', 'cat', 'json'] as const;
+export type OutputFormat = (typeof outputFormats)[number];
 
 /** Formats an entry like journalctl(1) with --output. */
-export function formatEntry(entry: Entry, format: Format, hostname: string): string {
+export function formatEntry(entry: JournalEntry, format: OutputFormat, hostname: string): string {
   const { unit, time, message } = entry;
-  const name = entry.isOfSupervisor ? 'systemd[1]' : unit.replace(/\.[a-z]+$/, '');
+  const name = entry.isFromSupervisor ? 'systemd[1]' : unit.replace(/\.[a-z]+$/, '');
   switch (format) {
     case 'cat':
       return message;
@@ -68,7 +68,7 @@ export function formatEntry(entry: Entry, format: Format, hostname: string): str
         _HOSTNAME: hostname,
         PRIORITY: entry.isWarning ? '4' : '6',
         SYSLOG_IDENTIFIER: name.replace('[1]', ''),
-        ...(entry.isOfSupervisor ? { _PID: '1', UNIT: unit } : { _SYSTEMD_UNIT: unit }),
+        ...(entry.isFromSupervisor ? { _PID: '1', UNIT: unit } : { _SYSTEMD_UNIT: unit }),
         MESSAGE: message,
       });
     default:

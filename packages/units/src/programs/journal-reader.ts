@@ -2,8 +2,8 @@
 // long the log is. Each byte is read once, even if a line grows slowly.
 import { LineSplitter } from '@corral/kit';
 import type { NodeControl } from '../control/node-control.js';
-import { entriesOf } from './journal-entries.js';
-import type { Entry } from './journal-entries.js';
+import { parseEntries } from './journal-entries.js';
+import type { JournalEntry } from './journal-entries.js';
 
 type Logs = NodeControl['logs'];
 
@@ -28,7 +28,10 @@ export class JournalReader {
    * Yields the entries added since the last read. With `isFinalRead`, an unterminated last line is
    * included. `now` is the fallback for lines without a timestamp.
    */
-  async *read(now: number, isFinalRead = false): AsyncGenerator<readonly Entry[], void, undefined> {
+  async *read(
+    now: number,
+    isFinalRead = false,
+  ): AsyncGenerator<readonly JournalEntry[], void, undefined> {
     for (;;) {
       const { from, bytes, size } = await this.#logs.read(this.#unit, this.#offset);
       if (from !== this.#offset) {
@@ -45,7 +48,7 @@ export class JournalReader {
         lines.shift();
         this.#isFirstLinePartial = false;
       }
-      const entries = entriesOf(this.#unit, lines, { before: this.#lastTime, now });
+      const entries = parseEntries(this.#unit, lines, { previousTime: this.#lastTime, now });
       this.#lastTime = entries.at(-1)?.time ?? this.#lastTime;
       if (entries.length > 0) yield entries;
       if (isEnd) return;
@@ -59,21 +62,21 @@ const tailBytes = 64 * 1024;
  * Returns the last `count` entries of a log in order, or all if `count` is infinite, and a reader
  * that continues after them.
  */
-export async function lastEntries(
+export async function readLastEntries(
   logs: Logs,
   unit: string,
   {
     count,
     now,
-    isLast: isFinalRead,
-  }: { readonly count: number; readonly now: number; readonly isLast: boolean },
-): Promise<{ readonly entries: readonly Entry[]; readonly reader: JournalReader }> {
+    isFinalRead,
+  }: { readonly count: number; readonly now: number; readonly isFinalRead: boolean },
+): Promise<{ readonly entries: readonly JournalEntry[]; readonly reader: JournalReader }> {
   const { size } = await logs.read(unit, -1);
   for (let bytes = tailBytes; ; bytes *= 8) {
     const readsWholeLog = !Number.isFinite(count) || bytes >= size;
     const reader = new JournalReader(logs, unit, readsWholeLog ? 0 : -bytes);
     let readCount = 0;
-    let entries: Entry[] = [];
+    let entries: JournalEntry[] = [];
     for await (const batch of reader.read(now, isFinalRead)) {
       readCount += batch.length;
       for (const entry of batch) entries.push(entry);
@@ -85,27 +88,27 @@ export async function lastEntries(
 }
 
 type Cursor = {
-  readonly rest: AsyncGenerator<readonly Entry[], void, undefined>;
-  entries: readonly Entry[];
-  at: number;
+  readonly rest: AsyncGenerator<readonly JournalEntry[], void, undefined>;
+  entries: readonly JournalEntry[];
+  index: number;
 };
 
 /** Merges several logs in timestamp order, and yields the result in batches. */
-export async function* inOrder(
-  logs: readonly AsyncGenerator<readonly Entry[], void, undefined>[],
-): AsyncGenerator<readonly Entry[], void, undefined> {
+export async function* mergeByTime(
+  logs: readonly AsyncGenerator<readonly JournalEntry[], void, undefined>[],
+): AsyncGenerator<readonly JournalEntry[], void, undefined> {
   const readBatch = async (rest: Cursor['rest']): Promise<readonly Cursor[]> => {
     const { value } = await rest.next();
-    return value === undefined ? [] : [{ rest, entries: value, at: 0 }];
+    return value === undefined ? [] : [{ rest, entries: value, index: 0 }];
   };
   let cursors = (await Promise.all(logs.map(readBatch))).flat();
   while (cursors.length > 0) {
-    const merged: Entry[] = [];
+    const merged: JournalEntry[] = [];
     let first = earliest(cursors);
-    while (first.at < first.entries.length) {
-      merged.push(first.entries[first.at] as Entry);
-      first.at += 1;
-      if (first.at < first.entries.length) first = earliest(cursors);
+    while (first.index < first.entries.length) {
+      merged.push(first.entries[first.index] as JournalEntry);
+      first.index += 1;
+      if (first.index < first.entries.length) first = earliest(cursors);
     }
     yield merged;
     const refilled = await readBatch(first.rest);
@@ -115,6 +118,6 @@ export async function* inOrder(
 
 /** Every cursor must have an entry left. */
 function earliest(cursors: readonly Cursor[]): Cursor {
-  const nextTime = ({ entries, at }: Cursor): number => entries[at]?.time ?? Infinity;
+  const nextTime = ({ entries, index }: Cursor): number => entries[index]?.time ?? Infinity;
   return cursors.reduce((first, cursor) => (nextTime(cursor) < nextTime(first) ? cursor : first));
 }

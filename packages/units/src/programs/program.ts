@@ -2,14 +2,14 @@
 // programs.
 import { hostname } from 'node:os';
 import { parseArgs } from 'node:util';
-import { argumentsMessage, errorMessage, systemClock } from '@corral/kit';
+import { parseArgsErrorMessage, errorMessage, systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import type { NodeControl } from '../control/node-control.js';
-import { findControl, openControl } from '../control/open-control.js';
-import { patternOf } from '../files/glob.js';
+import { findControlSocket, openControl } from '../control/open-control.js';
+import { globToRegExp } from '../files/glob.js';
 import { isUnitName } from '../files/unit-name.js';
 
-export type Surroundings = {
+export type ProgramContext = {
   readonly control: NodeControl;
   readonly hostname: string;
   readonly clock: Clock;
@@ -18,8 +18,12 @@ export type Surroundings = {
 };
 
 /** Returns undefined if the program is not running on a process node. */
-export function surroundingsOf({ env, stdout, stderr }: NodeJS.Process): Surroundings | undefined {
-  const path = findControl(env);
+export function createProgramContext({
+  env,
+  stdout,
+  stderr,
+}: NodeJS.Process): ProgramContext | undefined {
+  const path = findControlSocket(env);
   if (path === undefined) return undefined;
   return {
     control: openControl(path),
@@ -30,7 +34,7 @@ export function surroundingsOf({ env, stdout, stderr }: NodeJS.Process): Surroun
   };
 }
 
-export const noNode = 'this program works only inside a Corral process node';
+export const notOnNodeMessage = 'this program works only inside a Corral process node';
 
 type Option = {
   readonly type: 'string' | 'boolean';
@@ -40,7 +44,7 @@ type Option = {
 type Options = Readonly<Record<string, Option>>;
 
 /** The parsed option values of a command line, by name. */
-export type Values<T extends Options> = {
+export type ParsedOptions<T extends Options> = {
   readonly [Name in keyof T]?: T[Name] extends { readonly multiple: true }
     ? readonly string[]
     : T[Name] extends { readonly type: 'boolean' }
@@ -52,15 +56,15 @@ export type Values<T extends Options> = {
 export class UsageError extends Error {}
 
 /** Throws UsageError. */
-export function parseWords<const T extends Options>(
+export function parseCommandLine<const T extends Options>(
   args: readonly string[],
   options: T,
-): { readonly values: Values<T>; readonly positionals: readonly string[] } {
+): { readonly values: ParsedOptions<T>; readonly positionals: readonly string[] } {
   try {
     const parsed = parseArgs({ args: [...args], options, allowPositionals: true });
     return { values: parsed.values, positionals: parsed.positionals };
   } catch (error) {
-    throw new UsageError(argumentsMessage(error), { cause: error });
+    throw new UsageError(parseArgsErrorMessage(error), { cause: error });
   }
 }
 
@@ -68,9 +72,9 @@ export function parseWords<const T extends Options>(
  * Returns the exit code of `run`. If it throws, prints the error to stderr and returns 1. Usage
  * errors are prefixed with the program's `name`.
  */
-export async function runProgramOf(
+export async function runReportingErrors(
   name: string,
-  { stderr }: Surroundings,
+  { stderr }: ProgramContext,
   run: () => Promise<number>,
 ): Promise<number> {
   try {
@@ -82,7 +86,7 @@ export async function runProgramOf(
 }
 
 /** Completes a name such as `web` to `web.service`. */
-export function unitNameOf(arg: string): string {
+export function toUnitName(arg: string): string {
   const name = arg.startsWith('/') ? arg.slice(arg.lastIndexOf('/') + 1) : arg;
   return isUnitName(name) || isPattern(name) ? name : `${name}.service`;
 }
@@ -96,9 +100,9 @@ export function expandNames(
   args: readonly string[],
   knownNames: readonly string[],
 ): readonly string[] {
-  const names = args.map(unitNameOf).flatMap((name) => {
+  const names = args.map(toUnitName).flatMap((name) => {
     if (!isPattern(name)) return [name];
-    const pattern = patternOf(name);
+    const pattern = globToRegExp(name);
     return knownNames.filter((knownName) => isUnitName(knownName) && pattern.test(knownName));
   });
   return [...new Set(names)];

@@ -3,15 +3,19 @@
 import { relative } from 'node:path';
 import { heldPipeVariable } from '@corral/kit';
 import { readText } from '../files/load.js';
-import { isThere, resolveBelow } from '../files/rooted.js';
+import { pathExists, resolveInRoot } from '../files/rooted.js';
 import { expandSpecifiers } from '../files/specifiers.js';
 import type { SpecifierValues } from '../files/specifiers.js';
 import { UnitError } from '../files/unit-file.js';
 import { expandWords, parseEnvironment, parseEnvironmentFile } from '../options/command-line.js';
 import type { ExecLine } from '../options/command-line.js';
 import type { Service } from '../options/service.js';
-import { folderEnvironment, makeFolders, removeFolders } from '../options/service-folders.js';
-import type { ServiceFolder } from '../options/service-folders.js';
+import {
+  directoryEnvironment,
+  createDirectories,
+  removeDirectories,
+} from '../options/service-folders.js';
+import type { ServiceDirectory } from '../options/service-folders.js';
 import { stdioFiles } from '../options/service-stdio.js';
 import { accountEnvironment, findAccount } from '../processes/accounts.js';
 import type { Account } from '../processes/accounts.js';
@@ -101,18 +105,18 @@ export class CommandBuilder {
   }
 
   /** Creates the directories that the service requests. */
-  makeFolders(): void {
+  createDirectories(): void {
     const { service, root, mapping } = this.#options;
     if (service.folders.length === 0) return;
     const isInside = mapping.inside !== undefined && !this.ignoresUser;
     const account = isInside
       ? findAccount(root, this.#expandOptional(service.user), this.#expandOptional(service.group))
       : undefined;
-    makeFolders(this.#directories(), root, account);
+    createDirectories(this.#directories(), root, account);
   }
 
-  removeFolders(isRestarting: boolean): void {
-    removeFolders(this.#directories(), this.#options.root, isRestarting);
+  removeDirectories(isRestarting: boolean): void {
+    removeDirectories(this.#directories(), this.#options.root, isRestarting);
   }
 
   /** Throws CannotRun in the cases where systemd's forked process would exit before it execs the program. */
@@ -202,7 +206,7 @@ export class CommandBuilder {
   ): Readonly<Record<string, string>> {
     const socket = extraEnvironment['NOTIFY_SOCKET'];
     if (socket === undefined) return extraEnvironment;
-    return { ...extraEnvironment, NOTIFY_SOCKET: resolveBelow(this.#options.root, socket) };
+    return { ...extraEnvironment, NOTIFY_SOCKET: resolveInRoot(this.#options.root, socket) };
   }
 
   #commonFields(): Pick<ProcessRequest, 'logFile' | 'umask' | 'stdio' | 'setup'> {
@@ -210,12 +214,12 @@ export class CommandBuilder {
     return {
       logFile,
       umask: service.umask,
-      stdio: stdioFiles(service.stdio, (path) => resolveBelow(root, this.expand(path))),
+      stdio: stdioFiles(service.stdio, (path) => resolveInRoot(root, this.expand(path))),
       ...(service.setup === undefined ? {} : { setup: service.setup }),
     };
   }
 
-  #directories(): readonly ServiceFolder[] {
+  #directories(): readonly ServiceDirectory[] {
     const { folders } = this.#options.service;
     return folders.map((directory) => ({ ...directory, path: this.expand(directory.path) }));
   }
@@ -246,8 +250,8 @@ export class CommandBuilder {
     const environment: Record<string, string> = {
       ...mapping.baseEnvironment,
       ...(account === undefined ? {} : accountEnvironment(account)),
-      ...folderEnvironment(this.#directories(), (path) =>
-        account === undefined ? resolveBelow(root, path) : path,
+      ...directoryEnvironment(this.#directories(), (path) =>
+        account === undefined ? resolveInRoot(root, path) : path,
       ),
     };
     for (const text of service.environment) {
@@ -258,9 +262,9 @@ export class CommandBuilder {
     for (const file of service.environmentFiles) {
       const isOptional = file.startsWith('-');
       const path = this.expand(isOptional ? file.slice(1) : file);
-      const hostPath = resolveBelow(root, path);
-      if (!isThere(hostPath) && isOptional) continue;
-      if (!isThere(hostPath)) {
+      const hostPath = resolveInRoot(root, path);
+      if (!pathExists(hostPath) && isOptional) continue;
+      if (!pathExists(hostPath)) {
         const message = `${this.#options.name}: EnvironmentFile=${path} does not exist`;
         throw new UnitError(
           'E_UNIT_START',
@@ -288,8 +292,8 @@ export class CommandBuilder {
     if (text === undefined) return root;
     const isOptional = text.startsWith('-');
     const path = this.expand(isOptional ? text.slice(1) : text);
-    const hostPath = resolveBelow(root, path === '~' ? home : path);
-    if (isThere(hostPath)) return hostPath;
+    const hostPath = resolveInRoot(root, path === '~' ? home : path);
+    if (pathExists(hostPath)) return hostPath;
     if (isOptional || path === '~') return root;
     const message = `WorkingDirectory=${path} does not exist`;
     throw new CannotRun('CHDIR', `${message}. Create it, or write -${path} if it is optional`);

@@ -2,8 +2,8 @@
 import { UnitError } from '../files/unit-file.js';
 import { CannotRun } from '../processes/cannot-run.js';
 import type { ProcessExit } from '../processes/processes.js';
-import { resultOf } from './restart-policy.js';
-import type { Result } from './restart-policy.js';
+import { exitToResult } from './restart-policy.js';
+import type { ServiceResult } from './restart-policy.js';
 
 export class CommandFailed extends UnitError {
   readonly exit: ProcessExit;
@@ -30,10 +30,10 @@ export function describeExit({ code, signal, problem, refusal }: ProcessExit): s
 }
 
 /** A program that exits successfully when it should have kept running violates the protocol of its Type=. */
-export function resultFrom(error: unknown): Result {
+export function errorToResult(error: unknown): ServiceResult {
   if (error instanceof ProtocolBroken) return 'protocol';
   if (error instanceof CannotRun) return 'exit-code';
   if (!(error instanceof CommandFailed)) return 'resources';
-  const result = resultOf(error.exit);
+  const result = exitToResult(error.exit);
   return result === 'success' ? 'protocol' : result;
 }

@@ -4,7 +4,7 @@
 import { errorMessage } from '@corral/kit';
 import type { Clock, Timer } from '@corral/kit';
 import { readNodeFile } from '../files/limited.js';
-import { resolveBelow } from '../files/rooted.js';
+import { resolveInRoot } from '../files/rooted.js';
 import { UnitError } from '../files/unit-file.js';
 import type { ExecLine } from '../options/command-line.js';
 import type { Service } from '../options/service.js';
@@ -58,7 +58,7 @@ export class MainProcess {
     const path = `/run/systemd/notify.${invocation.slice(0, 12)}`;
     let socket: NotifySocket;
     try {
-      socket = await listen(resolveBelow(root, path), (text) => this.#onNotification(text));
+      socket = await listen(resolveInRoot(root, path), (text) => this.#onNotification(text));
     } catch (cause) {
       throw new UnitError('E_UNIT_START', errorMessage(cause), { cause });
     }
@@ -68,7 +68,7 @@ export class MainProcess {
     }
     this.#socket = socket;
     const watchdogMs = service.watchdogMs;
-    commands.add({
+    commands.addEnvironment({
       NOTIFY_SOCKET: path,
       ...(watchdogMs === 0 ? {} : { WATCHDOG_USEC: String(watchdogMs * 1000) }),
     });
@@ -94,7 +94,7 @@ export class MainProcess {
     this.#watchdog?.cancel();
   }
 
-  goOn(): void {
+  resume(): void {
     if (this.#watchdog !== undefined) this.#armWatchdog();
   }
 
@@ -111,7 +111,7 @@ export class MainProcess {
       begun: programStarted,
     } = commands.spawn(line, isCorralServer ? markReady : undefined);
     const reportFailure = (exit: ProcessExit): CommandFailed => {
-      commands.tellExit(exit);
+      commands.logExit(exit);
       return new CommandFailed(line.path, exit);
     };
     processes.setMain({ pid, exited }, onExit);
@@ -133,7 +133,7 @@ export class MainProcess {
     processes.setMain(main && processes.adopt(main), onExit);
     const runToken = this.#runToken;
     if (main !== undefined) return;
-    void processes.allEnded().then((exit) => {
+    void processes.allExited().then((exit) => {
       if (this.#runToken === runToken) onExit(exit);
     });
   }
@@ -151,7 +151,7 @@ export class MainProcess {
     const path = builder.expand(service.pidFile ?? '');
     // Require two empty polls in a row, because one process may exit just as it starts the next.
     for (let wasEmpty = false; ;) {
-      const pid = readPid(resolveBelow(root, path));
+      const pid = readPid(resolveInRoot(root, path));
       const mainProcess = pid === undefined ? undefined : processes.find(pid);
       if (mainProcess !== undefined) return mainProcess;
       const { isEmpty } = processes;

@@ -5,7 +5,7 @@ import type { Service } from '../options/service.js';
 import type { ProcessExit } from '../processes/processes.js';
 
 /** systemd's Result= of a unit. */
-export type Result =
+export type ServiceResult =
   | 'success'
   | 'exit-code'
   | 'signal'
@@ -39,7 +39,7 @@ export function isCleanExit(exit: ProcessExit, service: Service): boolean {
   return isListed(exit, service.successExitStatus);
 }
 
-export function resultOf(exit: ProcessExit): Result {
+export function exitToResult(exit: ProcessExit): ServiceResult {
   if (exit.signal === null) return exit.code === 0 ? 'success' : 'exit-code';
   return coreSignals.has(exit.signal) ? 'core-dump' : 'signal';
 }
@@ -47,7 +47,7 @@ export function resultOf(exit: ProcessExit): Result {
 /** Whether Restart= calls for a restart after an exit that was not requested. */
 export function mayRestart(
   service: Service,
-  result: Result,
+  result: ServiceResult,
   exit: ProcessExit | undefined,
 ): boolean {
   if (result === 'exec-condition') return false;
@@ -85,7 +85,7 @@ export class StartLimit {
   #starts: readonly number[] = [];
 
   /** Records a start, or returns false if it would exceed the limit. Rejected starts do not count. */
-  take(now: number, service: Pick<Service, 'startLimitBurst' | 'startLimitMs'>): boolean {
+  tryStart(now: number, service: Pick<Service, 'startLimitBurst' | 'startLimitMs'>): boolean {
     if (service.startLimitMs === 0) return true;
     const recent = this.#starts.filter((time) => now - time < service.startLimitMs);
     const isAllowed = recent.length < service.startLimitBurst;

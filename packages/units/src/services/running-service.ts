@@ -7,11 +7,11 @@ import { UnitError } from '../files/unit-file.js';
 import type { Service } from '../options/service.js';
 import type { ProcessExit, Processes } from '../processes/processes.js';
 import type { CommandBuilder } from './command-builder.js';
-import { CommandFailed, describeExit, resultFrom } from './command-failed.js';
+import { CommandFailed, describeExit, errorToResult } from './command-failed.js';
 import { MainProcess } from './main-process.js';
-import { isCleanExit, mayRestart, resultOf } from './restart-policy.js';
-import type { Result, StartLimit } from './restart-policy.js';
-import { ServiceCommands, endVariables } from './service-commands.js';
+import { isCleanExit, mayRestart, exitToResult } from './restart-policy.js';
+import type { ServiceResult, StartLimit } from './restart-policy.js';
+import { ServiceCommands, exitVariables } from './service-commands.js';
 import { ServiceProcesses } from './service-processes.js';
 import { ServiceState } from './service-state.js';
 import type { OnServiceChange } from './service-state.js';
@@ -55,7 +55,7 @@ export class RunningService {
   #hadToKill = false;
   #exitDuringStart: ProcessExit | undefined;
   /** Set if the supervisor killed the service, with the reason. */
-  #killCause: { readonly result: Result; readonly how: string } | undefined;
+  #killCause: { readonly result: ServiceResult; readonly description: string } | undefined;
   /** The service's last STATUS= text. */
   #status: string | undefined;
   #stopping: Promise<void> | undefined;
@@ -69,7 +69,7 @@ export class RunningService {
     this.#processes = new ServiceProcesses(processes, service, clock);
     const shouldRun = (): boolean => this.#isStartRequested;
     const dependencies = { ...options, processes: this.#processes };
-    this.#commands = new ServiceCommands({ ...dependencies, isWanted: shouldRun });
+    this.#commands = new ServiceCommands({ ...dependencies, shouldRun });
     this.#main = new MainProcess({
       ...dependencies,
       commands: this.#commands,
@@ -106,7 +106,7 @@ export class RunningService {
   async start(): Promise<JobResult> {
     this.#isStartRequested = true;
     const { name, service, clock, startLimit, note, journal } = this.#options;
-    if (!startLimit.take(clock.now(), service)) {
+    if (!startLimit.tryStart(clock.now(), service)) {
       // Include the last exit, because the cause of the repeated starts is the useful part.
       const prefix = this.#lastExitReason === undefined ? '' : `${this.#lastExitReason}; `;
       const reason = `${prefix}started too often (start limit hit)`;
@@ -118,7 +118,7 @@ export class RunningService {
     await this.#cleanup;
     if (!this.#shouldRun()) return 'canceled';
     if (service.type === 'oneshot') journal.info(`Starting ${name}...`);
-    const startup = { isLate: false };
+    const startup = { isTimedOut: false };
     this.#isStarting = true;
     this.#processes.setMain(undefined);
     this.#startController = new AbortController();
@@ -126,25 +126,25 @@ export class RunningService {
     this.#killCause = undefined;
     this.#status = undefined;
     const deadline = clock.setTimer(service.timeoutStartMs, () => {
-      startup.isLate = true;
+      startup.isTimedOut = true;
       this.#startController.abort();
       // The start waits for its command, which KillMode= may spare, so follow up with SIGKILL.
-      void this.#processes.end().then(() => this.#processes.signalAll('SIGKILL'));
+      void this.#processes.terminate().then(() => this.#processes.signalAll('SIGKILL'));
     });
     try {
       if (!(await this.#runCommands())) return 'done';
     } catch (error) {
       if (!this.#shouldRun()) return 'canceled';
       const timeoutParts = ['not ready in time', this.#status].filter((part) => part !== undefined);
-      const description = startup.isLate ? timeoutParts.join(': ') : errorMessage(error);
-      const result = startup.isLate ? 'timeout' : resultFrom(error);
-      if (startup.isLate || !(error instanceof CommandFailed)) {
+      const description = startup.isTimedOut ? timeoutParts.join(': ') : errorMessage(error);
+      const result = startup.isTimedOut ? 'timeout' : errorToResult(error);
+      if (startup.isTimedOut || !(error instanceof CommandFailed)) {
         journal.warn(`${name}: Failed with result '${result}'.`, { reason: description });
       }
       // An invalid or unsupported unit would fail in the same way on every restart.
       const isPermanent = error instanceof UnitError && error.code !== 'E_UNIT_START';
       this.#handleEnd(result, description, { isHopeless: isPermanent });
-      return startup.isLate ? 'timeout' : 'failed';
+      return startup.isTimedOut ? 'timeout' : 'failed';
     } finally {
       deadline.cancel();
       this.#isStarting = false;
@@ -157,8 +157,8 @@ export class RunningService {
   async #runCommands(): Promise<boolean> {
     const { service, builder } = this.#options;
     const commands = this.#commands;
-    const invocation = commands.begin(this.#startController.signal);
-    builder.makeFolders();
+    const invocation = commands.startInvocation(this.#startController.signal);
+    builder.createDirectories();
     await this.#main.listen(invocation);
     const unmetReason = await this.#checkExecCondition();
     if (unmetReason !== undefined) {
@@ -220,7 +220,7 @@ export class RunningService {
   }
 
   /** Kills the main process, and records `result` regardless of how the process then exits. */
-  #killWithResult(result: Result, signal: NodeJS.Signals): void {
+  #killWithResult(result: ServiceResult, signal: NodeJS.Signals): void {
     const { service, clock, journal, name } = this.#options;
     if (
       !this.#isStartRequested ||
@@ -230,7 +230,7 @@ export class RunningService {
       return;
     const limit = result === 'watchdog' ? service.watchdogMs : service.runtimeMsMax;
     const cause = result === 'watchdog' ? 'sent no watchdog ping for' : 'ran for';
-    this.#killCause = { result, how: `${cause} ${limit} ms and was killed` };
+    this.#killCause = { result, description: `${cause} ${limit} ms and was killed` };
     journal.warn(
       `${name}: ${result === 'watchdog' ? 'Watchdog timeout' : 'Service reached runtime time limit'}.`,
     );
@@ -273,7 +273,7 @@ export class RunningService {
     if (wasActive) journal.info(`Stopped ${name}.`);
     this.#main.close();
     if (this.state.active !== 'inactive' && this.state.active !== 'failed') {
-      builder.removeFolders(false);
+      builder.removeDirectories(false);
     }
     if (this.#hadToKill) {
       journal.warn(`${name}: Failed with result 'timeout'.`);
@@ -307,16 +307,16 @@ export class RunningService {
     this.#hadToKill = true;
   };
 
-  async #runStop(result: Result): Promise<void> {
+  async #runStop(result: ServiceResult): Promise<void> {
     const { execStop, timeoutStopMs } = this.#options.service;
-    const variables = endVariables(result, this.#processes.mainExit);
+    const variables = exitVariables(result, this.#processes.mainExit);
     await this.#commands.runWithin(timeoutStopMs, execStop, variables, this.#onStopTimeout);
   }
 
   /** Sends SIGKILL to all remaining processes immediately. The service is not restarted. */
   async kill(): Promise<void> {
     this.#cancelStart();
-    this.#commands.end();
+    this.#commands.close();
     await this.#processes.kill();
     this.#main.close();
     this.state.set('inactive', 'dead', { reason: undefined });
@@ -332,7 +332,7 @@ export class RunningService {
     this.#processes.signalAll(signal);
     this.#restartTimer?.cancel();
     if (signal === 'SIGSTOP') this.#main.pause();
-    else this.#main.goOn();
+    else this.#main.resume();
     if (signal === 'SIGCONT' && this.state.sub === 'auto-restart') this.#scheduleRestart();
   }
 
@@ -346,9 +346,9 @@ export class RunningService {
   #onExit(exit: ProcessExit): void {
     if (!this.#shouldRun()) return;
     const { service, logger, journal, name } = this.#options;
-    const { result, how: description } = this.#killCause ?? {
+    const { result, description } = this.#killCause ?? {
       result: undefined,
-      how: describeExit(exit),
+      description: describeExit(exit),
     };
     logger.info('service exited', { unit: name, how: description });
     const isClean = result === undefined && isCleanExit(exit, service);
@@ -357,8 +357,8 @@ export class RunningService {
       return;
     }
     if (isClean) journal.info(`${name}: Deactivated successfully.`);
-    else this.#commands.tellExit(exit);
-    this.#handleEnd(result ?? (isClean ? 'success' : resultOf(exit)), description, {
+    else this.#commands.logExit(exit);
+    this.#handleEnd(result ?? (isClean ? 'success' : exitToResult(exit)), description, {
       hasStarted: true,
     });
   }
@@ -368,7 +368,7 @@ export class RunningService {
    * restart if the policy calls for one.
    */
   #handleEnd(
-    result: Result,
+    result: ServiceResult,
     description: string | undefined,
     { hasStarted = false, isHopeless: isPermanent = false } = {},
   ): void {
@@ -383,7 +383,7 @@ export class RunningService {
       .then(() => this.#stopPost(result))
       .then(() => {
         this.#main.close();
-        builder.removeFolders(willRestart);
+        builder.removeDirectories(willRestart);
       })
       .catch(() => undefined);
     if (willRestart) {
@@ -398,9 +398,9 @@ export class RunningService {
     }
   }
 
-  async #stopPost(result: Result): Promise<void> {
+  async #stopPost(result: ServiceResult): Promise<void> {
     const { execStopPost, timeoutStopMs } = this.#options.service;
-    const variables = endVariables(result, this.#processes.mainExit);
+    const variables = exitVariables(result, this.#processes.mainExit);
     await this.#commands.runWithin(timeoutStopMs, execStopPost, variables, this.#onStopTimeout);
     await this.#terminateProcesses();
   }
@@ -410,7 +410,7 @@ export class RunningService {
     if (isStop && this.state.active !== 'inactive' && this.state.active !== 'failed') {
       this.state.set('deactivating', 'stop-sigterm');
     }
-    const allExited = await this.#processes.end((isTimedOut) => {
+    const allExited = await this.#processes.terminate((isTimedOut) => {
       this.#hadToKill ||= isTimedOut;
       if (isStop) this.state.set('deactivating', 'stop-sigkill');
     });

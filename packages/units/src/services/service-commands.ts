@@ -9,10 +9,10 @@ import { CannotRun } from '../processes/cannot-run.js';
 import type { ProcessExit, StartedProcess } from '../processes/processes.js';
 import type { CommandBuilder } from './command-builder.js';
 import { CommandFailed } from './command-failed.js';
-import { isCleanExit, resultOf } from './restart-policy.js';
-import type { Result } from './restart-policy.js';
+import { isCleanExit, exitToResult } from './restart-policy.js';
+import type { ServiceResult } from './restart-policy.js';
 import type { ServiceProcesses } from './service-processes.js';
-import { exitWords } from './unit-journal.js';
+import { formatExitStatus } from './unit-journal.js';
 
 type Environment = Readonly<Record<string, string>>;
 
@@ -24,7 +24,7 @@ type ServiceCommandsOptions = {
   readonly clock: Clock;
   readonly journal: Logger;
   /** False during a stop, when the exit of the main process is expected and not logged. */
-  readonly isWanted: () => boolean;
+  readonly shouldRun: () => boolean;
 };
 
 export class ServiceCommands {
@@ -38,7 +38,7 @@ export class ServiceCommands {
   }
 
   /** Begins a new start, which `signal` can abort. Returns its invocation ID. */
-  begin(signal: AbortSignal): string {
+  startInvocation(signal: AbortSignal): string {
     this.#startSignal = signal;
     const invocation = randomUUID().replaceAll('-', '');
     this.#sharedEnvironment = { INVOCATION_ID: invocation };
@@ -47,12 +47,12 @@ export class ServiceCommands {
   }
 
   /** Prevents any command from starting until the next invocation, including commands that are already waiting. */
-  end(): void {
+  close(): void {
     this.#isClosed = true;
   }
 
   /** Adds variables to the environment of all commands until the next invocation. */
-  add(variables: Environment): void {
+  addEnvironment(variables: Environment): void {
     this.#sharedEnvironment = { ...this.#sharedEnvironment, ...variables };
   }
 
@@ -115,16 +115,16 @@ export class ServiceCommands {
     const exit = await exited;
     const isClean = exit.code === 0 || (isMain && isCleanExit(exit, service));
     if (isClean || line.ignoreFailure) return;
-    this.tellExit(exit, isMain ? 'Main' : 'Control');
+    this.logExit(exit, isMain ? 'Main' : 'Control');
     throw new CommandFailed(line.path, exit);
   }
 
   /** Logs an exit, unless it is that of a main process that was asked to stop. */
-  tellExit(exit: ProcessExit, kind = 'Main'): void {
-    const { name, journal, isWanted: shouldRun } = this.#options;
+  logExit(exit: ProcessExit, kind = 'Main'): void {
+    const { name, journal, shouldRun } = this.#options;
     const fields = exit.problem === undefined ? {} : { reason: exit.problem };
     if (shouldRun() || kind === 'Control')
-      journal.warn(`${name}: ${kind} process exited, ${exitWords(exit)}`, fields);
+      journal.warn(`${name}: ${kind} process exited, ${formatExitStatus(exit)}`, fields);
   }
 
   spawn(
@@ -156,10 +156,10 @@ export class ServiceCommands {
  * The variables that tell stop commands how the service ended, as far as that is known.
  * (systemd.exec(5), $EXIT_CODE)
  */
-export function endVariables(result: Result, exit: ProcessExit | undefined): Environment {
+export function exitVariables(result: ServiceResult, exit: ProcessExit | undefined): Environment {
   const { code = null, signal = null } = exit ?? {};
   if (exit === undefined || (code === null && signal === null)) return { SERVICE_RESULT: result };
-  const signalOutcome = resultOf(exit) === 'core-dump' ? 'dumped' : 'killed';
+  const signalOutcome = exitToResult(exit) === 'core-dump' ? 'dumped' : 'killed';
   return {
     SERVICE_RESULT: result,
     EXIT_CODE: signal === null ? 'exited' : signalOutcome,

@@ -94,7 +94,7 @@ export class ServiceProcesses {
   }
 
   /** Resolves when all processes of the service have exited. */
-  allEnded(): Promise<ProcessExit> {
+  allExited(): Promise<ProcessExit> {
     const isDone = (): boolean => {
       this.#discoverGroups();
       return this.#liveGroups().length === 0;
@@ -147,7 +147,7 @@ export class ServiceProcesses {
    * before sending SIGKILL, with `isTimedOut` set if the stop timeout expired. Returns false if any
    * processes survive.
    */
-  async end(onKill: (isTimedOut: boolean) => void = () => undefined): Promise<boolean> {
+  async terminate(onKill: (isTimedOut: boolean) => void = () => undefined): Promise<boolean> {
     const { killMode, killSignal, sendSigkill, sendSighup, timeoutStopMs } = this.#service;
     this.#discoverGroups();
     if (this.#liveGroups().length === 0 || killMode === 'none') return true;

@@ -1,7 +1,7 @@
 // The state of one service in systemd's terms, with a human-readable reason. (systemd.service(5))
 import type { Clock } from '@corral/kit';
 import type { ActiveState } from '../manager/unit-manager.js';
-import type { Result } from './restart-policy.js';
+import type { ServiceResult } from './restart-policy.js';
 
 /**
  * A unit's state as the supervisor reports it. The state names are systemd's, plus `skipped` for a
@@ -23,7 +23,7 @@ export type UnitState = {
 };
 
 type StateChange = {
-  readonly result?: Result;
+  readonly result?: ServiceResult;
   readonly reason?: string | undefined;
   /** The service completed, as opposed to being stopped. systemd does not distinguish the two. */
   readonly isDone?: boolean;
@@ -36,12 +36,12 @@ export class ServiceState {
   active: ActiveState = 'inactive';
   sub = 'dead';
   /** The result of the last run. */
-  result: Result = 'success';
+  result: ServiceResult = 'success';
   reason: string | undefined;
   /** When the unit entered its active state, in milliseconds since the Unix epoch. */
   since: number | undefined;
   /** The simplified state that `corral status` shows. It has no value for a stop in progress. */
-  word: Exclude<UnitState['state'], 'skipped'> = 'inactive';
+  summary: Exclude<UnitState['state'], 'skipped'> = 'inactive';
   #isDone = false;
   readonly #clock: Clock;
   readonly #onChange: OnServiceChange;
@@ -66,14 +66,14 @@ export class ServiceState {
     this.result = change.result ?? this.result;
     if ('reason' in change) this.reason = change.reason;
     this.#isDone = change.isDone === true;
-    const previousSummary = this.word;
-    this.word = summaryByActiveState[active] ?? previousSummary;
-    if (!isUnchanged) this.#onChange(this.word !== previousSummary);
+    const previousSummary = this.summary;
+    this.summary = summaryByActiveState[active] ?? previousSummary;
+    if (!isUnchanged) this.#onChange(this.summary !== previousSummary);
   }
 }
 
 /** Undefined means that the unit keeps its previous summary, as it does while stopping. */
-const summaryByActiveState: Readonly<Record<ActiveState, ServiceState['word'] | undefined>> = {
+const summaryByActiveState: Readonly<Record<ActiveState, ServiceState['summary'] | undefined>> = {
   active: 'active',
   inactive: 'inactive',
   activating: 'activating',

@@ -7,7 +7,7 @@ import { jsonLogger } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import { statusNames } from '../options/exit-statuses.js';
 import type { ProcessExit } from '../processes/processes.js';
-import { resultOf } from './restart-policy.js';
+import { exitToResult } from './restart-policy.js';
 
 export function unitJournal(logFile: string, clock: Clock): Logger {
   const write = (line: string): void => appendLine(logFile, line);
@@ -15,19 +15,19 @@ export function unitJournal(logFile: string, clock: Clock): Logger {
 }
 
 /** Whether a line of a unit's log was written by the supervisor, as opposed to one of the unit's programs. */
-export function isOfSupervisor(line: string): boolean {
+export function isSupervisorLine(line: string): boolean {
   return /^\{"time":"[^"]+","level":.*,"pkg":"units"[,}]/.test(line);
 }
 
 /** Formats an exit like "code=exited, status=1/FAILURE" or "code=killed, status=9/KILL". */
-export function exitWords(exit: ProcessExit): string {
+export function formatExitStatus(exit: ProcessExit): string {
   const { code, signal } = exit;
   if (signal === null) {
     return code === null
       ? 'code=unknown'
       : `code=exited, status=${code}/${statusNames[code] ?? 'n/a'}`;
   }
-  const outcome = resultOf(exit) === 'core-dump' ? 'dumped' : 'killed';
+  const outcome = exitToResult(exit) === 'core-dump' ? 'dumped' : 'killed';
   return `code=${outcome}, status=${constants.signals[signal]}/${signal.replace('SIG', '')}`;
 }
 

@@ -1,5 +1,5 @@
 // Plans which units start when a node boots, from its targets and the commands in its cloud-config.
-import { noteBoot } from '../conditions/first-boot.js';
+import { recordBoot } from '../conditions/first-boot.js';
 import { hasDropIn, linkedUnits } from '../files/load.js';
 
 /** A systemctl(1) command for a unit. */
@@ -18,7 +18,7 @@ export type BootOptions = {
 type BootPlan = {
   readonly wanted: readonly string[];
   /** The units named by commands, which start one after another. */
-  readonly listed: readonly string[];
+  readonly sequential: readonly string[];
 };
 
 const bootTargets = ['sockets', 'timers', 'paths', 'multi-user', 'default'].map(
@@ -31,7 +31,7 @@ export function planBoot(
   commands: readonly UnitCommand[],
   options: BootOptions,
 ): BootPlan {
-  noteBoot(root);
+  recordBoot(root);
   const wanted = bootTargets.flatMap((target) => [
     ...linkedUnits(root, target, 'wants'),
     ...linkedUnits(root, target, 'requires'),
@@ -40,7 +40,7 @@ export function planBoot(
   const commandStates = statesAfterCommands(commands);
   return {
     wanted: wanted.filter((name) => !commandStates.has(name)),
-    listed: [...commandStates].flatMap(([name, isUp]) => (isUp ? [name] : [])),
+    sequential: [...commandStates].flatMap(([name, isUp]) => (isUp ? [name] : [])),
   };
 }
 

@@ -1,12 +1,12 @@
 // Classifies a unit name for the supervisor as a startable unit, a placeholder target that is
 // always active, a unit to skip with a reason, or a broken unit.
-import { isShipped, unmetCheck } from '../conditions/conditions.js';
+import { isShipped, findUnmetCheck } from '../conditions/conditions.js';
 import type { CheckContext } from '../conditions/conditions.js';
-import { loadUnit, realName } from '../files/load.js';
+import { loadUnit, resolveAlias } from '../files/load.js';
 import { UnitError } from '../files/unit-file.js';
 import type { Unit } from '../files/unit-file.js';
-import { typeOf } from '../files/unit-name.js';
-import { passiveKinds, readPassive } from '../kinds/passive-kinds.js';
+import { unitType } from '../files/unit-name.js';
+import { passiveKinds, readPassiveUnit } from '../kinds/passive-kinds.js';
 import type { PassiveUnitFile } from '../kinds/passive-unit.js';
 import type { LoadState } from '../manager/unit-manager.js';
 import type { ExecLine } from '../options/command-line.js';
@@ -19,10 +19,10 @@ type Definition =
   | { readonly kind: 'passive'; readonly file: PassiveUnitFile };
 
 /** A unit that can be started. */
-export type Startable = Definition & { readonly unit: Unit };
+export type StartableUnit = Definition & { readonly unit: Unit };
 
-export type Inspected = (
-  | Startable
+export type UnitInspection = (
+  | StartableUnit
   /** A target without a file, which has nothing to run or wait for. */
   | { readonly kind: 'stand-in' }
   | { readonly kind: 'not-found'; readonly reason: string }
@@ -34,7 +34,7 @@ export type Inspected = (
   readonly warnings?: readonly string[];
 };
 
-export type FoundUnit = {
+export type UnitLoadInfo = {
   readonly loadState: LoadState;
   /** The reason why the unit cannot run as written. */
   readonly reason?: string | undefined;
@@ -55,7 +55,7 @@ const unsupportedTypeReasons: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** Never throws because of a unit file's contents. */
-export function inspectUnit(name: string, context: InspectContext): Inspected {
+export function inspectUnit(name: string, context: InspectContext): UnitInspection {
   const unsupportedReason = unsupportedNameReason(name);
   if (unsupportedReason !== undefined) return { kind: 'skipped', reason: unsupportedReason };
   try {
@@ -77,13 +77,13 @@ function unsupportedNameReason(name: string): string | undefined {
   if (/^docker(-[a-z]+)?\.(service|socket)$/.test(name)) {
     return 'process nodes have no Docker daemon; use --runtime docker';
   }
-  const type = typeOf(name);
+  const type = unitType(name);
   if (type === 'service' || passiveKinds.has(type)) return undefined;
   return unsupportedTypeReasons.get(type) ?? `the embedded supervisor does not run ${type} units`;
 }
 
 /** Determines a unit's load state, ignoring its conditions. Never throws because of a unit file's contents. */
-export function findUnit(name: string, context: InspectContext): FoundUnit {
+export function getLoadInfo(name: string, context: InspectContext): UnitLoadInfo {
   const loaded = catchUnitError(() => loadUnit(context.root, name));
   if (loaded instanceof UnitError) return { loadState: 'bad-setting', reason: loaded.message };
   // The supervisor treats every target as loaded, even without a file.
@@ -101,7 +101,7 @@ function findLoadProblem(unit: Unit, context: InspectContext): string | undefine
     : findMissingFeature(unit, definition, context);
 }
 
-function inspectLoaded(unit: Unit, context: InspectContext): Inspected {
+function inspectLoaded(unit: Unit, context: InspectContext): UnitInspection {
   const warnings: string[] = [];
   const definition = catchUnitError(() =>
     readDefinition(unit, context, (warning) => warnings.push(warning)),
@@ -118,9 +118,9 @@ function readDefinition(
   { root, specifiers }: InspectContext,
   onIgnored: (warning: string) => void,
 ): Definition {
-  const file = readPassive(unit, specifiers, onIgnored);
+  const file = readPassiveUnit(unit, specifiers, onIgnored);
   if (file === undefined) return { kind: 'service', service: readService(unit, onIgnored) };
-  const triggers = file.triggers === undefined ? undefined : realName(root, file.triggers);
+  const triggers = file.triggers === undefined ? undefined : resolveAlias(root, file.triggers);
   return { kind: 'passive', file: triggers === undefined ? file : { ...file, triggers } };
 }
 
@@ -129,11 +129,11 @@ function checkStartable(
   unit: Unit,
   definition: Definition | UnitError,
   context: InspectContext,
-): Inspected {
-  const unmetCondition = unmetCheck(unit, 'Condition', context);
+): UnitInspection {
+  const unmetCondition = findUnmetCheck(unit, 'Condition', context);
   if (unmetCondition !== undefined)
     return { kind: 'skipped', reason: unmetCondition, isUnmet: !isShipped(unit) };
-  const failedAssertion = unmetCheck(unit, 'Assert', context);
+  const failedAssertion = findUnmetCheck(unit, 'Assert', context);
   if (failedAssertion !== undefined)
     return { kind: 'failed', reason: `assertion failed: ${failedAssertion}` };
   if (definition instanceof UnitError) throw definition;
@@ -175,7 +175,7 @@ function startLines(service: Service): readonly ExecLine[] {
   return [...service.execStartPre, ...service.execStart, ...service.execStartPost];
 }
 
-function errorToInspection({ code, message }: UnitError): Inspected {
+function errorToInspection({ code, message }: UnitError): UnitInspection {
   return { kind: code === 'E_UNIT_UNSUPPORTED' ? 'skipped' : 'failed', reason: message };
 }
 

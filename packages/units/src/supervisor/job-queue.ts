@@ -13,9 +13,9 @@ export type JobRequest = {
 export class Job {
   readonly name: string;
   /** Resolves when the job has finished. Rejects only if `run` does. */
-  readonly ended: Promise<JobResult>;
+  readonly finished: Promise<JobResult>;
   order: Order;
-  hasBegun = false;
+  hasStarted = false;
   /** Undefined until the job has finished. */
   result: JobResult | undefined;
   readonly #run: JobRequest['run'];
@@ -27,14 +27,14 @@ export class Job {
     this.order = order;
     this.#run = run;
     let resolveFinished: (result: JobResult | Promise<JobResult>) => void = () => undefined;
-    this.ended = new Promise<JobResult>((resolve) => {
+    this.finished = new Promise<JobResult>((resolve) => {
       resolveFinished = resolve;
     });
     this.#resolve = resolveFinished;
   }
 
-  begin(): void {
-    this.hasBegun = true;
+  start(): void {
+    this.hasStarted = true;
     this.#resolve(
       this.#run(() => this.#isCanceled).then((result) => {
         this.result = result;
@@ -46,7 +46,7 @@ export class Job {
   /** A job that has already started is only flagged, and decides itself how to finish. */
   cancel(): void {
     this.#isCanceled = true;
-    if (this.hasBegun) return;
+    if (this.hasStarted) return;
     this.result = 'canceled';
     this.#resolve('canceled');
   }
@@ -85,7 +85,7 @@ export class JobQueue {
   /** Maps each job that has not started to the jobs that it waits for. */
   waiting(): ReadonlyMap<string, readonly string[]> {
     const { predecessors } = this.#ordering();
-    const waiting = [...this.#jobs.values()].filter((job) => !job.hasBegun);
+    const waiting = [...this.#jobs.values()].filter((job) => !job.hasStarted);
     return new Map(waiting.map(({ name }) => [name, [...(predecessors.get(name) ?? [])]]));
   }
 
@@ -107,20 +107,20 @@ export class JobQueue {
   #advance(): void {
     for (const [name, blockers] of this.waiting()) {
       const job = this.#jobs.get(name);
-      if (job === undefined || job.hasBegun || blockers.length > 0) continue;
-      job.begin();
+      if (job === undefined || job.hasStarted || blockers.length > 0) continue;
+      job.start();
       const remove = (): void => {
         if (this.#jobs.get(name) !== job) return;
         this.#jobs.delete(name);
         this.#advance();
       };
-      void job.ended.then(remove, remove);
+      void job.finished.then(remove, remove);
     }
   }
 
   /** A job that has already started has no predecessors. */
   #ordering(): ReturnType<typeof orderUnits> {
-    const hasStarted = (name: string): boolean => this.#jobs.get(name)?.hasBegun === true;
+    const hasStarted = (name: string): boolean => this.#jobs.get(name)?.hasStarted === true;
     const orders = [...this.#jobs.values()].map(({ name, order }): [string, Order] => [
       name,
       {

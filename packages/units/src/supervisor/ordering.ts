@@ -47,7 +47,7 @@ export function orderUnits(units: ReadonlyMap<string, Order>): Ordering {
  * Expresses the order of `list` as an extra After=, which maps each unit to the one before it.
  * Explicit Before= and After= options take precedence, and move a unit earlier or later.
  */
-export function turnsOf(
+export function sequenceAsAfter(
   list: readonly string[],
   orders: ReadonlyMap<string, Order>,
 ): ReadonlyMap<string, readonly string[]> {

@@ -1,15 +1,15 @@
 // A dry run of a boot. Predicts from the unit files under a root how the supervisor would treat
 // each unit, using its rules but starting nothing.
-import { realName } from '../files/load.js';
+import { resolveAlias } from '../files/load.js';
 import type { JobResult } from '../manager/unit-manager.js';
 import { planBoot } from './boot.js';
 import type { BootOptions, UnitCommand } from './boot.js';
-import { inspectOn, planStart } from './start-plan.js';
-import type { NodeUnits } from './start-plan.js';
-import { judgeStart } from './start-verdict.js';
-import type { Verdict } from './start-verdict.js';
+import { inspectNodeUnit, planStart } from './start-plan.js';
+import type { NodeUnitSource } from './start-plan.js';
+import { decideStart } from './start-verdict.js';
+import type { StartVerdict } from './start-verdict.js';
 
-export type RehearsedUnit = {
+export type DryRunUnit = {
   readonly name: string;
   readonly state: 'starts' | 'skipped' | 'failed';
   readonly reason?: string;
@@ -18,32 +18,36 @@ export type RehearsedUnit = {
 };
 
 /** Returns the units that a boot would start, including those that they pull in. */
-export function rehearseBoot(
-  node: NodeUnits,
+export function dryRunBoot(
+  node: NodeUnitSource,
   commands: readonly UnitCommand[],
   options: BootOptions = {},
-): readonly RehearsedUnit[] {
-  const { wanted, listed } = planBoot(node.root, commands, options);
-  const names = [...new Set([...wanted, ...listed].map((name) => realName(node.root, name)))];
+): readonly DryRunUnit[] {
+  const { wanted, sequential } = planBoot(node.root, commands, options);
+  const names = [
+    ...new Set([...wanted, ...sequential].map((name) => resolveAlias(node.root, name))),
+  ];
   const plan = planStart(names, node);
-  const verdicts = new Map<string, Verdict | undefined>();
-  const getVerdict = (name: string): Verdict | undefined => {
+  const verdicts = new Map<string, StartVerdict | undefined>();
+  const getVerdict = (name: string): StartVerdict | undefined => {
     if (verdicts.has(name)) return verdicts.get(name);
     // Break cycles. Units that wait for each other do not affect each other's verdict.
     verdicts.set(name, undefined);
     const after = plan.get(name)?.After ?? [];
-    const verdict = judgeStart(node, name, inspectOn(node, name), {
+    const verdict = decideStart(node, name, inspectNodeUnit(node, name), {
       resultOf: (other) => (after.includes(other) ? verdictToResult(getVerdict(other)) : undefined),
-      isThere: (other) =>
-        plan.has(other) ? isUp(getVerdict(other)) : inspectOn(node, other).kind === 'stand-in',
+      isActive: (other) =>
+        plan.has(other)
+          ? isUp(getVerdict(other))
+          : inspectNodeUnit(node, other).kind === 'stand-in',
     });
     verdicts.set(name, verdict);
     return verdict;
   };
-  return [...plan.keys()].flatMap((name): RehearsedUnit[] => {
+  return [...plan.keys()].flatMap((name): DryRunUnit[] => {
     const verdict = getVerdict(name);
     if (verdict === undefined || verdict.kind === 'there') return [];
-    const { warnings = [] } = inspectOn(node, name);
+    const { warnings = [] } = inspectNodeUnit(node, name);
     if (verdict.kind === 'start') return [{ name, state: 'starts', warnings }];
     const { kind: state, reason } = verdict;
     return [
@@ -52,11 +56,11 @@ export function rehearseBoot(
   });
 }
 
-function isUp(verdict: Verdict | undefined): boolean {
+function isUp(verdict: StartVerdict | undefined): boolean {
   return verdict?.kind === 'start' || verdict?.kind === 'there';
 }
 
-function verdictToResult(verdict: Verdict | undefined): JobResult | undefined {
+function verdictToResult(verdict: StartVerdict | undefined): JobResult | undefined {
   if (verdict?.kind === 'skipped') return 'skipped';
   return verdict?.kind === 'failed' ? verdict.result : undefined;
 }

@@ -1,15 +1,15 @@
 // Computes the units that a start pulls in, which are the requested ones and everything named by
 // Requires=, BindsTo= and Wants=. (systemd.unit(5))
-import { linkedUnits, loadUnit, realName } from '../files/load.js';
+import { linkedUnits, loadUnit, resolveAlias } from '../files/load.js';
 import type { Unit } from '../files/unit-file.js';
 import type { JobResult } from '../manager/unit-manager.js';
-import { noRelations, relationsOf } from '../options/relations.js';
+import { noRelations, readRelations } from '../options/relations.js';
 import type { Relations } from '../options/relations.js';
 import type { ProcessMapping } from '../services/command-builder.js';
-import { findUnit, inspectUnit } from './inspect.js';
-import type { FoundUnit, InspectContext, Inspected, Startable } from './inspect.js';
+import { getLoadInfo, inspectUnit } from './inspect.js';
+import type { UnitLoadInfo, InspectContext, UnitInspection, StartableUnit } from './inspect.js';
 
-export type NodeUnits = {
+export type NodeUnitSource = {
   readonly root: string;
   readonly mapping: Pick<ProcessMapping, 'specifiers' | 'isOwnServer'>;
 };
@@ -18,7 +18,7 @@ export type NodeUnits = {
 type Plan = ReadonlyMap<string, Relations>;
 
 /** Each unit is inspected here and again when its job runs, because files and conditions may change in between. */
-export function planStart(names: readonly string[], node: NodeUnits): Plan {
+export function planStart(names: readonly string[], node: NodeUnitSource): Plan {
   const plan = new Map<string, Relations>();
   const missing = new Set<string>();
   /** The units that each target pulls in. */
@@ -26,7 +26,7 @@ export function planStart(names: readonly string[], node: NodeUnits): Plan {
   const pending = [...names];
   for (let name = pending.shift(); name !== undefined; name = pending.shift()) {
     if (plan.has(name)) continue;
-    const inspection = inspectOn(node, name);
+    const inspection = inspectNodeUnit(node, name);
     const relations = relationsForPlan(node, name, inspection);
     plan.set(name, relations);
     if (inspection.kind === 'not-found') missing.add(name);
@@ -40,14 +40,14 @@ export function planStart(names: readonly string[], node: NodeUnits): Plan {
     const linked = (['wants', 'requires'] as const).flatMap((kind) =>
       linkedUnits(node.root, name, kind),
     );
-    const pulledIn = [...needs(relations), ...relations.Wants, ...linked];
+    const pulledIn = [...requiredUnits(relations), ...relations.Wants, ...linked];
     if (name.endsWith('.target')) targetMembers.set(name, pulledIn);
     pending.push(...pulledIn);
   }
   for (const [target, names] of targetMembers)
     plan.set(target, orderTargetAfterMembers(plan, target, names));
   // Drop missing units that are only wanted, because their absence is not an error.
-  const needed = new Set([...names, ...[...plan.values()].flatMap(needs)]);
+  const needed = new Set([...names, ...[...plan.values()].flatMap(requiredUnits)]);
   for (const name of missing) if (!needed.has(name)) plan.delete(name);
   return plan;
 }
@@ -63,24 +63,26 @@ function orderTargetAfterMembers(
   return { ...relations, After: [...relations.After, ...earlier] };
 }
 
-export function isStartable(inspection: Inspected): inspection is Inspected & Startable {
+export function isStartable(
+  inspection: UnitInspection,
+): inspection is UnitInspection & StartableUnit {
   return inspection.kind === 'service' || inspection.kind === 'passive';
 }
 
-export function inspectOn(node: NodeUnits, name: string): Inspected {
+export function inspectNodeUnit(node: NodeUnitSource, name: string): UnitInspection {
   return inspectUnit(name, toInspectContext(node));
 }
 
-export function findOn(node: NodeUnits, name: string): FoundUnit {
-  return findUnit(name, toInspectContext(node));
+export function getNodeUnitLoadInfo(node: NodeUnitSource, name: string): UnitLoadInfo {
+  return getLoadInfo(name, toInspectContext(node));
 }
 
-function toInspectContext({ root, mapping }: NodeUnits): InspectContext {
+function toInspectContext({ root, mapping }: NodeUnitSource): InspectContext {
   const isOwnServer = (path: string): boolean => mapping.isOwnServer(path);
   return { root, specifiers: mapping.specifiers, isOwnServer };
 }
 
-export function needs({ Requires, BindsTo }: Relations): readonly string[] {
+export function requiredUnits({ Requires, BindsTo }: Relations): readonly string[] {
   return [...Requires, ...BindsTo];
 }
 
@@ -89,12 +91,12 @@ export function needs({ Requires, BindsTo }: Relations): readonly string[] {
  * the result of the dependency's job, if that has finished. Without an ordering between the two,
  * only what is known immediately counts.
  */
-export function unmetNeed(
-  node: NodeUnits,
+export function checkRequirement(
+  node: NodeUnitSource,
   dependency: string,
   result: JobResult | undefined,
 ): { readonly kind: 'skipped' | 'failed'; readonly reason: string } | undefined {
-  const inspection = inspectOn(node, dependency);
+  const inspection = inspectNodeUnit(node, dependency);
   if (inspection.kind === 'not-found')
     return { kind: 'failed', reason: `Unit ${dependency} not found.` };
   if (hasUnmetCondition(inspection)) return undefined;
@@ -115,30 +117,34 @@ export function unmetNeed(
 }
 
 /** Whether a condition in a user's unit is unmet. This does not fail the units that require it. */
-function hasUnmetCondition(inspection: Inspected): boolean {
+function hasUnmetCondition(inspection: UnitInspection): boolean {
   return inspection.kind === 'skipped' && inspection.isUnmet === true;
 }
 
 /** Returns a unit's relations, with aliases resolved to the units' real names. */
-export function relationsIn({ root, mapping }: NodeUnits, unit: Unit): Relations {
-  const relations = relationsOf(unit, mapping.specifiers);
+export function resolveRelations({ root, mapping }: NodeUnitSource, unit: Unit): Relations {
+  const relations = readRelations(unit, mapping.specifiers);
   const resolved = Object.entries(relations).map(([relation, names]) => [
     relation,
-    names.map((name) => realName(root, name)),
+    names.map((name) => resolveAlias(root, name)),
   ]);
   return Object.fromEntries(resolved) as Relations;
 }
 
-function relationsForPlan(node: NodeUnits, name: string, inspection: Inspected): Relations {
+function relationsForPlan(
+  node: NodeUnitSource,
+  name: string,
+  inspection: UnitInspection,
+): Relations {
   if (isStartable(inspection)) {
-    const relations = relationsIn(node, inspection.unit);
+    const relations = resolveRelations(node, inspection.unit);
     const triggers = inspection.kind === 'passive' ? inspection.file.triggers : undefined;
     if (triggers === undefined) return relations;
     return { ...relations, Before: [...relations.Before, triggers] };
   }
   try {
     const loaded = loadUnit(node.root, name);
-    return loaded.kind === 'loaded' ? relationsIn(node, loaded.unit) : noRelations;
+    return loaded.kind === 'loaded' ? resolveRelations(node, loaded.unit) : noRelations;
   } catch {
     // The error is reported when the unit starts.
     return noRelations;

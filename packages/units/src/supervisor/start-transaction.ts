@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import { errorMessage } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import { PassiveUnit } from '../kinds/passive-unit.js';
-import type { PassiveUnitFile, Triggered, Watch } from '../kinds/passive-unit.js';
+import type { PassiveUnitFile, TriggeredUnit, Watcher } from '../kinds/passive-unit.js';
 import type { RunningUnit } from '../kinds/running-unit.js';
 import type { JobResult } from '../manager/unit-manager.js';
 import type { Relations } from '../options/relations.js';
-import { allLines } from '../options/service.js';
+import { allExecLines } from '../options/service.js';
 import type { Service } from '../options/service.js';
 import { machineProcesses } from '../processes/processes.js';
 import type { Processes } from '../processes/processes.js';
@@ -17,11 +17,11 @@ import type { ProcessMapping } from '../services/command-builder.js';
 import { RunningService } from '../services/running-service.js';
 import type { OnServiceChange, ServiceState, UnitState } from '../services/service-state.js';
 import { unitJournal } from '../services/unit-journal.js';
-import type { Startable } from './inspect.js';
+import type { StartableUnit } from './inspect.js';
 import type { Job, JobQueue, JobRequest } from './job-queue.js';
-import { turnsOf } from './ordering.js';
-import { inspectOn, planStart } from './start-plan.js';
-import { judgeStart } from './start-verdict.js';
+import { sequenceAsAfter } from './ordering.js';
+import { inspectNodeUnit, planStart } from './start-plan.js';
+import { decideStart } from './start-verdict.js';
 import type { UnitTable } from './unit-table.js';
 
 export type Jobs = ReadonlyMap<string, Job>;
@@ -60,7 +60,7 @@ export class StartTransaction {
   queue(names: readonly string[], sequential: readonly string[] = []): Jobs {
     const { node, queue, units } = this.#dependencies;
     const plan = planStart(names, node);
-    const extraAfter = turnsOf(sequential, plan);
+    const extraAfter = sequenceAsAfter(sequential, plan);
     const requests = [...plan].flatMap(([name, { After, Before }]): JobRequest[] => {
       if (units.isUp(name) && !queue.has(name)) return [];
       const order = { After: [...After, ...(extraAfter.get(name) ?? [])], Before };
@@ -72,23 +72,23 @@ export class StartTransaction {
 
   async #run(name: string, isCanceled: () => boolean): Promise<JobResult> {
     const { node, units } = this.#dependencies;
-    const inspection = inspectOn(node, name);
-    units.look(name, inspection.warnings ?? []);
-    const verdict = judgeStart(node, name, inspection, {
+    const inspection = inspectNodeUnit(node, name);
+    units.recordInspection(name, inspection.warnings ?? []);
+    const verdict = decideStart(node, name, inspection, {
       resultOf: (other) => this.#jobs.get(other)?.result,
-      isThere: (other) => units.isUp(other) || inspectOn(node, other).kind === 'stand-in',
+      isActive: (other) => units.isUp(other) || inspectNodeUnit(node, other).kind === 'stand-in',
     });
     if (verdict.kind === 'there') return 'done';
     if (verdict.kind === 'skipped') return this.#skip(name, verdict.reason);
     if (verdict.kind === 'failed') {
-      return units.refuse(name, 'failed', verdict.reason, verdict.result);
+      return units.reject(name, 'failed', verdict.reason, verdict.result);
     }
-    return this.#start(name, verdict.found, verdict.relations, isCanceled);
+    return this.#start(name, verdict.startable, verdict.relations, isCanceled);
   }
 
   async #start(
     name: string,
-    startable: Startable,
+    startable: StartableUnit,
     relations: Relations,
     isCanceled: () => boolean,
   ): Promise<JobResult> {
@@ -104,14 +104,14 @@ export class StartTransaction {
     await units.started.get(name)?.running.stop();
     if (isCanceled()) return 'canceled';
     const { inside } = node.mapping;
-    const lines = startable.kind === 'service' ? allLines(startable.service) : [];
+    const lines = startable.kind === 'service' ? allExecLines(startable.service) : [];
     const skipReason = lines.length > 0 ? await inside?.refusal(lines, name) : undefined;
     if (skipReason !== undefined) return this.#skip(name, skipReason);
     if (isCanceled()) return 'canceled';
     const onChange = (isSummaryChanged: boolean): void => {
       if (units.started.get(name)?.running !== running) return;
-      units.tell(name);
-      if (isSummaryChanged) onState(name, running.state.word, relations);
+      units.notify(name);
+      if (isSummaryChanged) onState(name, running.state.summary, relations);
     };
     const running =
       startable.kind === 'service'
@@ -129,12 +129,12 @@ export class StartTransaction {
     const { bootedAt } = units.activity;
     const context = { name, root, clock, bootedAt, machineId, address: mapping.address };
     const triggered = triggeredUnit(file.triggers ?? '', units, start);
-    const createWatcher = (state: ServiceState): Watch =>
-      file.watch({ ...context, state, triggered });
+    const createWatcher = (state: ServiceState): Watcher =>
+      file.createWatcher({ ...context, state, triggered });
     return new PassiveUnit({
       name,
       triggers: file.triggers,
-      watch: createWatcher,
+      createWatcher,
       clock,
       journal,
       onChange,
@@ -159,7 +159,7 @@ export class StartTransaction {
       root,
       builder,
       processes: this.#dependencies.node.processes ?? machineProcesses,
-      startLimit: units.limitOf(name),
+      startLimit: units.startLimitOf(name),
       clock,
       logger,
       journal: unitJournal(logFile, clock),
@@ -170,7 +170,7 @@ export class StartTransaction {
 
   #skip(name: string, reason: string): 'skipped' {
     this.#dependencies.node.logger.info('skipped unit', { unit: name, reason });
-    return this.#dependencies.units.refuse(name, 'skipped', reason, 'skipped');
+    return this.#dependencies.units.reject(name, 'skipped', reason, 'skipped');
   }
 }
 
@@ -178,18 +178,19 @@ function triggeredUnit(
   name: string,
   units: UnitTable,
   start: (name: string) => Promise<JobResult>,
-): Triggered {
+): TriggeredUnit {
   return {
     name,
     get activity() {
-      return units.activity.of(name);
+      return units.activity.get(name);
     },
     async start() {
-      const { count } = units.activity.of(name);
+      const { count } = units.activity.get(name);
       const result = await start(name).catch(errorMessage);
-      const { isUp, count: newCount } = units.activity.of(name);
+      const { isUp, count: newCount } = units.activity.get(name);
       if (isUp || newCount > count || result === 'canceled') return undefined;
-      const reason = units.refusalOf(name)?.reason ?? units.started.get(name)?.running.state.reason;
+      const reason =
+        units.rejectionOf(name)?.reason ?? units.started.get(name)?.running.state.reason;
       return `${name} does not start: ${reason ?? result}`;
     },
     onChange: (listener) =>

@@ -4,15 +4,15 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { errorMessage } from '@corral/kit';
 import { disableUnit, enableUnit } from '../files/enable.js';
-import { realName } from '../files/load.js';
-import { resolveBelow } from '../files/rooted.js';
+import { resolveAlias } from '../files/load.js';
+import { resolveInRoot } from '../files/rooted.js';
 import { expandSpecifiers } from '../files/specifiers.js';
 import { UnitError, parseBoolean } from '../files/unit-file.js';
 import { checkUnitName } from '../files/unit-name.js';
-import { stateWords, unknownUnit } from '../manager/unit-manager.js';
+import { formatStates, notFoundStatus } from '../manager/unit-manager.js';
 import type { UnitManager, UnitSetup, UnitStatus } from '../manager/unit-manager.js';
-import type { FoundUnit } from './inspect.js';
-import { findOn } from './start-plan.js';
+import type { UnitLoadInfo } from './inspect.js';
+import { getNodeUnitLoadInfo } from './start-plan.js';
 import type { NodeOptions } from './start-transaction.js';
 import type { UnitTable } from './unit-table.js';
 
@@ -35,7 +35,7 @@ export class SupervisedUnits implements UnitManager {
 
   /** Unit files are read at every start, so this only notifies listeners that load states may have changed. */
   daemonReload(): Promise<void> {
-    for (const name of this.#units.names()) this.#units.tell(name);
+    for (const name of this.#units.names()) this.#units.notify(name);
     return Promise.resolve();
   }
 
@@ -67,7 +67,7 @@ export class SupervisedUnits implements UnitManager {
       rmSync(hostPath);
       throw error;
     }
-    this.#units.tell(unit);
+    this.#units.notify(unit);
   }
 
   async unload(unit: string): Promise<void> {
@@ -76,13 +76,13 @@ export class SupervisedUnits implements UnitManager {
     disableUnit(this.#node.root, unit, { runtime: true });
     rmSync(hostPath, { force: true });
     this.#units.forget(unit);
-    this.#units.tell(unit);
+    this.#units.notify(unit);
   }
 
   start(unit: string): Promise<void> {
     return promiseTry(() => {
       checkUnitName(unit);
-      const loadInfo = findOn(this.#node, unit);
+      const loadInfo = getNodeUnitLoadInfo(this.#node, unit);
       if (loadInfo.loadState !== 'loaded') {
         throw new UnitError('E_UNIT_START', describeLoadFailure(unit, loadInfo));
       }
@@ -104,7 +104,7 @@ export class SupervisedUnits implements UnitManager {
       units?.forEach(checkUnitName);
       // Cloud-configs and links may have requested an invalid name. It is listed like any other.
       return (units ?? this.#units.names()).map((unit) =>
-        this.#getStatus(realName(this.#node.root, unit)),
+        this.#getStatus(resolveAlias(this.#node.root, unit)),
       );
     });
   }
@@ -113,7 +113,7 @@ export class SupervisedUnits implements UnitManager {
     const lastStates = new Map<string, string>();
     const notify = (name: string): void => {
       const status = this.#getStatus(name);
-      const states = stateWords(status);
+      const states = formatStates(status);
       if (lastStates.get(name) === states) return;
       lastStates.set(name, states);
       listener(status);
@@ -131,7 +131,7 @@ export class SupervisedUnits implements UnitManager {
 
   /** Throws if the unit may be started or stopped only as a dependency. */
   #checkManualAllowed(option: 'RefuseManualStart' | 'RefuseManualStop', name: string): void {
-    const { unit } = findOn(this.#node, name);
+    const { unit } = getNodeUnitLoadInfo(this.#node, name);
     if (parseBoolean(unit?.get('Unit', option)) !== true) return;
     const reason = `unit ${name} may be requested by dependency only`;
     throw new UnitError(
@@ -141,12 +141,12 @@ export class SupervisedUnits implements UnitManager {
   }
 
   #getStatus(name: string): UnitStatus {
-    const loadInfo = findOn(this.#node, name);
+    const loadInfo = getNodeUnitLoadInfo(this.#node, name);
     const running = this.#units.started.get(name)?.running;
     const baseStatus: UnitStatus = {
-      ...unknownUnit(name),
+      ...notFoundStatus(name),
       loadState: loadInfo.loadState,
-      reason: this.#units.refusalOf(name)?.reason ?? running?.state.reason ?? loadInfo.reason,
+      reason: this.#units.rejectionOf(name)?.reason ?? running?.state.reason ?? loadInfo.reason,
       description: this.#getDescription(name, loadInfo),
       fragmentPath: loadInfo.path,
     };
@@ -160,7 +160,7 @@ export class SupervisedUnits implements UnitManager {
     return { ...baseStatus, activeState: active, subState: sub, result, since, mainPid, trigger };
   }
 
-  #getDescription(name: string, { unit }: FoundUnit): string {
+  #getDescription(name: string, { unit }: UnitLoadInfo): string {
     const text = unit?.get('Unit', 'Description') ?? name;
     try {
       return expandSpecifiers(text, { ...this.#node.mapping.specifiers, unit: name }, name);
@@ -171,7 +171,7 @@ export class SupervisedUnits implements UnitManager {
 
   #unitFilePath(unit: string): string {
     checkUnitName(unit);
-    return resolveBelow(this.#node.root, `/run/fleet/units/${unit}`, { followLast: false });
+    return resolveInRoot(this.#node.root, `/run/fleet/units/${unit}`, { followLast: false });
   }
 
   /** Nothing awaits the job, so its failure is only logged. */
@@ -183,7 +183,7 @@ export class SupervisedUnits implements UnitManager {
 }
 
 /** Uses systemctl's wording. */
-function describeLoadFailure(unit: string, { loadState, reason }: FoundUnit): string {
+function describeLoadFailure(unit: string, { loadState, reason }: UnitLoadInfo): string {
   if (loadState === 'not-found') return `Unit ${unit} not found.`;
   if (loadState === 'masked') return `Unit ${unit} is masked.`;
   return `Unit ${unit} has a bad unit file setting: ${reason ?? loadState}`;

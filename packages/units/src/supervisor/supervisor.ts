@@ -5,7 +5,7 @@ import { mkdirSync } from 'node:fs';
 import { errorMessage } from '@corral/kit';
 import type { Timer } from '@corral/kit';
 import { enableUnit } from '../files/enable.js';
-import { filesOfUnit, realName } from '../files/load.js';
+import { findUnitFiles, resolveAlias } from '../files/load.js';
 import { parseBoolean } from '../files/unit-file.js';
 import type { JobResult, UnitManager } from '../manager/unit-manager.js';
 import type { Relations } from '../options/relations.js';
@@ -14,7 +14,7 @@ import { planBoot } from './boot.js';
 import type { BootOptions, UnitCommand } from './boot.js';
 import { JobQueue } from './job-queue.js';
 import { orderUnits } from './ordering.js';
-import { findOn } from './start-plan.js';
+import { getNodeUnitLoadInfo } from './start-plan.js';
 import { StartTransaction } from './start-transaction.js';
 import type { Jobs, NodeOptions } from './start-transaction.js';
 import { SupervisedUnits } from './supervised-units.js';
@@ -56,9 +56,9 @@ export class Supervisor {
   enable(name: string, options: { readonly runtime: boolean }): Promise<void> {
     try {
       const result = enableUnit(this.#options.root, name, options);
-      if (result.kind === 'skipped') this.#units.refuse(name, 'skipped', result.reason, 'skipped');
+      if (result.kind === 'skipped') this.#units.reject(name, 'skipped', result.reason, 'skipped');
     } catch (error) {
-      this.#units.refuse(name, 'failed', errorMessage(error), 'failed');
+      this.#units.reject(name, 'failed', errorMessage(error), 'failed');
     }
     return Promise.resolve();
   }
@@ -97,7 +97,7 @@ export class Supervisor {
   start(name: string): Promise<JobResult> {
     if (this.#shutdownsInProgress > 0) return Promise.resolve('canceled');
     const resolvedName = this.#resolveAlias(name);
-    return this.#queueStarts([resolvedName]).get(resolvedName)?.ended ?? Promise.resolve('done');
+    return this.#queueStarts([resolvedName]).get(resolvedName)?.finished ?? Promise.resolve('done');
   }
 
   /** Stops the active units that depend on this one (Requires=, BindsTo=, PartOf=), and then the unit itself. */
@@ -162,11 +162,11 @@ export class Supervisor {
    * neither the boot nor an urgent unit that follows it in the list.
    */
   async boot(commands: readonly UnitCommand[] = [], options: BootOptions = {}): Promise<void> {
-    this.#units.activity.beginAnew();
+    this.#units.activity.reset();
     this.#forgetRemovedUnits();
     const plan = planBoot(this.#options.root, commands, options);
     const wanted = plan.wanted.map((name) => this.#resolveAlias(name));
-    const sequential = plan.listed.map((name) => this.#resolveAlias(name));
+    const sequential = plan.sequential.map((name) => this.#resolveAlias(name));
     const jobs = this.#queueStarts([...wanted, ...sequential], sequential);
     if (await this.#waitBriefly(jobs)) return;
     const { urgent } = options;
@@ -185,7 +185,7 @@ export class Supervisor {
   /** Forgets units of the previous boot whose files were under /run and are now gone. */
   #forgetRemovedUnits(): void {
     for (const name of [...this.#units.started.keys()]) {
-      const isRemoved = filesOfUnit(this.#options.root, name).length === 0;
+      const isRemoved = findUnitFiles(this.#options.root, name).length === 0;
       if (isRemoved && !this.#units.isUp(name)) this.#units.forget(name);
     }
   }
@@ -199,7 +199,7 @@ export class Supervisor {
   }
 
   #resolveAlias(name: string): string {
-    return realName(this.#options.root, name);
+    return resolveAlias(this.#options.root, name);
   }
 
   async #shutDown<T>(stopUnits: () => Promise<T>): Promise<T> {
@@ -282,7 +282,7 @@ export class Supervisor {
       (other) => {
         if (!this.#units.isUp(other) || this.#units.dependents(other, dependencyOptions).length > 0)
           return false;
-        const { unit } = findOn(this.#options, other);
+        const { unit } = getNodeUnitLoadInfo(this.#options, other);
         return parseBoolean(unit?.get('Unit', 'StopWhenUnneeded')) === true;
       },
     );
@@ -308,5 +308,5 @@ export class Supervisor {
 }
 
 async function waitForJobs(jobs: Jobs): Promise<void> {
-  await Promise.all([...jobs.values()].map((job) => job.ended));
+  await Promise.all([...jobs.values()].map((job) => job.finished));
 }

@@ -27,7 +27,7 @@ export class UnitTable {
   isUp(name: string): boolean {
     const running = this.started.get(name)?.running;
     if (running === undefined || running.isStopping) return false;
-    const { word: summary } = running.state;
+    const { summary } = running.state;
     return summary === 'active' || summary === 'activating';
   }
 
@@ -67,12 +67,12 @@ export class UnitTable {
   /** Returns the sockets of the active socket units that trigger this service. */
   socketsFor(name: string): readonly PassedSocket[] {
     return [...this.started.values()].flatMap(({ running }) =>
-      running.trigger?.unit === name ? (running.passed ?? []) : [],
+      running.trigger?.unit === name ? (running.passedSockets ?? []) : [],
     );
   }
 
   /** Records that the unit cannot start, and returns `result` as the result of its job. */
-  refuse<T extends JobResult>(
+  reject<T extends JobResult>(
     name: string,
     state: Rejection['state'],
     reason: string,
@@ -86,12 +86,12 @@ export class UnitTable {
    * Records a new inspection of the unit's files, which clears any rejection. `warnings` lists the
    * ignored settings.
    */
-  look(name: string, warnings: readonly string[]): void {
+  recordInspection(name: string, warnings: readonly string[]): void {
     this.#rejections.delete(name);
     this.#warnings.set(name, warnings);
   }
 
-  refusalOf(name: string): Rejection | undefined {
+  rejectionOf(name: string): Rejection | undefined {
     return this.#rejections.get(name);
   }
 
@@ -114,13 +114,13 @@ export class UnitTable {
     return () => void this.#listeners.delete(listener);
   }
 
-  tell(name: string): void {
+  notify(name: string): void {
     const active = this.started.get(name)?.running.state.active ?? 'inactive';
-    this.activity.note(name, active !== 'inactive' && active !== 'failed');
+    this.activity.record(name, active !== 'inactive' && active !== 'failed');
     for (const listener of [...this.#listeners]) listener(name);
   }
 
-  limitOf(name: string): StartLimit {
+  startLimitOf(name: string): StartLimit {
     const limit = this.#startLimits.get(name) ?? new StartLimit();
     this.#startLimits.set(name, limit);
     return limit;
@@ -136,7 +136,7 @@ export class UnitTable {
   states(waiting: ReadonlyMap<string, readonly string[]>): readonly UnitState[] {
     const states = new Map<string, UnitState>();
     for (const [name, { running }] of this.started) {
-      const { word: summary, detail, reason } = running.state;
+      const { summary, detail, reason } = running.state;
       states.set(name, { name, state: summary, detail, reason, pid: running.pid });
     }
     for (const [name, rejection] of this.#rejections) {
@@ -156,7 +156,7 @@ export class UnitTable {
   }
 }
 
-const noActivity: Activity = { isUp: false, count: 0, begunAt: undefined, endedAt: undefined };
+const noActivity: Activity = { isUp: false, count: 0, startedAt: undefined, stoppedAt: undefined };
 
 /** Tracks when units last started and stopped. */
 class UnitActivity {
@@ -174,20 +174,20 @@ class UnitActivity {
   }
 
   /** Called when the node boots. */
-  beginAnew(): void {
+  reset(): void {
     this.#bootedAt = this.#clock.now();
     this.#units.clear();
   }
 
-  note(name: string, isUp: boolean): void {
-    const previous = this.of(name);
+  record(name: string, isUp: boolean): void {
+    const previous = this.get(name);
     if (previous.isUp === isUp) return;
     const now = this.#clock.now();
-    const change = isUp ? { count: previous.count + 1, begunAt: now } : { endedAt: now };
+    const change = isUp ? { count: previous.count + 1, startedAt: now } : { stoppedAt: now };
     this.#units.set(name, { ...previous, isUp, ...change });
   }
 
-  of(name: string): Activity {
+  get(name: string): Activity {
     return this.#units.get(name) ?? noActivity;
   }
 }

@@ -2,7 +2,7 @@
 // changes with `set`.
 import { UnitError } from '../files/unit-file.js';
 import { checkUnitName } from '../files/unit-name.js';
-import { stateWords, unknownUnit } from '../manager/unit-manager.js';
+import { formatStates, notFoundStatus } from '../manager/unit-manager.js';
 import type { UnitManager, UnitStatus } from '../manager/unit-manager.js';
 
 export class FakeUnits implements UnitManager {
@@ -18,10 +18,10 @@ export class FakeUnits implements UnitManager {
 
   /** Simulates a spontaneous change of a unit, such as its program exiting. */
   set(unit: string, change: Partial<UnitStatus>): void {
-    const previousStates = stateWords(this.#getStatus(unit));
+    const previousStates = formatStates(this.#getStatus(unit));
     const status = { ...this.#getStatus(unit), ...change };
     this.#units.set(unit, status);
-    if (stateWords(status) === previousStates) return;
+    if (formatStates(status) === previousStates) return;
     for (const listener of [...this.#listeners]) listener(status);
   }
 
@@ -108,7 +108,7 @@ export class FakeUnits implements UnitManager {
   }
 
   #getStatus(unit: string): UnitStatus {
-    return this.#units.get(unit) ?? unknownUnit(unit);
+    return this.#units.get(unit) ?? notFoundStatus(unit);
   }
 
   #markStopped(unit: string): void {

@@ -1,5 +1,13 @@
 // Fakes for tests.
 export { FakePower } from './fake-power.js';
 export { FakeUnits } from './fake-units.js';
-export { managerRules } from './manager-rules.js';
-export type { ManagerRule } from './manager-rules.js';
+export { managerContractTests } from './manager-rules.js';
+export type { ManagerContractTest } from './manager-rules.js';
+
+// Deprecated aliases for names that earlier releases exported.
+export {
+  /** @deprecated Use `managerContractTests`. */
+  managerContractTests as managerRules,
+  /** @deprecated Use `ManagerContractTest`. */
+  type ManagerContractTest as ManagerRule,
+} from './manager-rules.js';

@@ -1,10 +1,10 @@
 // Contract tests that every `UnitManager` must pass. Each one removes the units that it creates.
 import assert from 'node:assert/strict';
 import { poll, systemClock } from '@corral/kit';
-import { stateWords } from '../manager/unit-manager.js';
+import { formatStates } from '../manager/unit-manager.js';
 import type { UnitManager, UnitStatus } from '../manager/unit-manager.js';
 
-export type ManagerRule = {
+export type ManagerContractTest = {
   readonly name: string;
   /** Rejects with an AssertionError if the manager violates the contract. */
   readonly check: (units: UnitManager) => Promise<void>;
@@ -14,7 +14,7 @@ const timeoutMs = 20_000;
 const unit = 'corral-rule.service';
 const text = '[Unit]\nDescription=Sleeps\n\n[Service]\nExecStart=/bin/sleep 1000\n';
 
-export const managerRules: readonly ManagerRule[] = [
+export const managerContractTests: readonly ManagerContractTest[] = [
   {
     name: 'runs a loaded unit until it is unloaded',
     async check(units) {
@@ -59,7 +59,7 @@ export const managerRules: readonly ManagerRule[] = [
           timeoutMs,
         });
       const unsubscribe = units.onChange((status) => {
-        if (status.name === unit) notifications.push(stateWords(status));
+        if (status.name === unit) notifications.push(formatStates(status));
       });
 
       await units.start(unit);
@@ -100,6 +100,6 @@ export const managerRules: readonly ManagerRule[] = [
 /** Waits until the unit is in `state`, and returns its status. */
 function waitForState(units: UnitManager, state: string): Promise<UnitStatus> {
   const attempt = async (): Promise<UnitStatus | undefined> =>
-    (await units.states([unit])).find((status) => stateWords(status) === state);
+    (await units.states([unit])).find((status) => formatStates(status) === state);
   return poll(attempt, { clock: systemClock, what: `"${state}"`, timeoutMs });
 }

@@ -11,7 +11,7 @@ const start = { command: 'start', unit: 'a.service' };
 
 it("meets ConditionFirstBoot= only on a node's first boot", async () => {
   await using node = nodeWithCondition('ConditionFirstBoot=yes');
-  node.unit('b.service', '[Unit]\nConditionFirstBoot=!yes\n[Service]\nExecStart=/b\n');
+  node.writeUnit('b.service', '[Unit]\nConditionFirstBoot=!yes\n[Service]\nExecStart=/b\n');
   const boot = () => node.supervisor.boot([start, { command: 'start', unit: 'b.service' }]);
 
   await boot();
@@ -30,7 +30,7 @@ it("meets ConditionFirstBoot= only on a node's first boot", async () => {
 
 it('does not count a boot as the first if the node has data from before the boot marker existed', async () => {
   await using node = nodeWithCondition('ConditionFirstBoot=yes');
-  node.put('var/lib/etcd2/member/wal/0.wal', '');
+  node.writeFile('var/lib/etcd2/member/wal/0.wal', '');
 
   await node.supervisor.boot([start]);
 
@@ -74,9 +74,9 @@ it.each([
   ['MemoryPressure=100%', true],
 ])('evaluates Condition%s to %s', async (condition, isMet) => {
   await using node = nodeWithCondition(`Condition${condition}`);
-  node.put('srv/data/a1.db', '');
-  node.put('srv/data/.hidden', '');
-  node.put('etc/os-release', 'ID=coreos\nVERSION_ID="1068.10.0"\n');
+  node.writeFile('srv/data/a1.db', '');
+  node.writeFile('srv/data/.hidden', '');
+  node.writeFile('etc/os-release', 'ID=coreos\nVERSION_ID="1068.10.0"\n');
   symlinkSync('data', join(node.path, 'srv/link'));
 
   expect(await node.supervisor.start('a.service')).toBe(isMet ? 'done' : 'skipped');

@@ -2,18 +2,18 @@
 import { readFileSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { sendCall } from '@corral/kit';
-import type { CallForm } from '@corral/kit';
-import { FakeUnits, managerRules } from '@corral/units/testing';
+import type { CallCodec } from '@corral/kit';
+import { FakeUnits, managerContractTests } from '@corral/units/testing';
 import { describe, expect, it } from 'vitest';
 import { callForm } from '../../src/control/call-form.js';
-import { openControl, unitsOfThisNode } from '../../src/control/open-control.js';
+import { openControl, localUnitManager } from '../../src/control/open-control.js';
 import { serveControl } from '../../src/control/serve-control.js';
 import type { UnitManager } from '../../src/manager/unit-manager.js';
-import { nodeRoot, until } from '../node-root.js';
+import { createTestNode, waitUntil } from '../node-root.js';
 
 /** The socket's path exceeds the length limit for Unix sockets, as it can in a long home directory. */
 async function serveTestNode(units?: UnitManager) {
-  const node = nodeRoot();
+  const node = createTestNode();
   const socket = join(node.path, 'long'.repeat(30), 'units', 'socket');
   const server = await serveControl(
     units === undefined ? node.control : { ...node.control, units },
@@ -31,10 +31,10 @@ async function serveTestNode(units?: UnitManager) {
 }
 
 describe('control socket', () => {
-  it.each(managerRules)('$name', async ({ check }) => {
+  it.each(managerContractTests)('$name', async ({ check }) => {
     await using node = await serveTestNode();
 
-    await check(unitsOfThisNode({ CORRAL_UNITS: node.socket }));
+    await check(localUnitManager({ CORRAL_UNITS: node.socket }));
   });
 
   it('reboots and turns off the node', async () => {
@@ -43,7 +43,7 @@ describe('control socket', () => {
     await node.control.power.reboot();
     await node.control.power.turnOff();
 
-    expect(node.orders).toEqual(['reboot', 'turn off']);
+    expect(node.powerRequests).toEqual(['reboot', 'turn off']);
   });
 
   it('keeps the socket in a directory that only its owner can access', async () => {
@@ -58,12 +58,12 @@ describe('control socket', () => {
     const received: string[] = [];
     const unsubscribe = node.control.units.onChange(({ subState }) => received.push(subState));
     units.set('a.service', { subState: 'first' });
-    await until('the first state', () => received.includes('first'));
+    await waitUntil('the first state', () => received.includes('first'));
 
     // All changes happen in one event-loop iteration, so the client cannot read in between.
     for (let i = 0; i < 20_000; i += 1) units.set('a.service', { subState: `state ${i}` });
     units.set('a.service', { subState: 'last' });
-    await until('the last state', () => received.includes('last'));
+    await waitUntil('the last state', () => received.includes('last'));
     unsubscribe();
 
     expect(received.length).toBeLessThan(10_000);
@@ -93,7 +93,7 @@ describe('control socket', () => {
 
     const start = node.control.units.command('start', 'a.service');
     const rejection = expect(start).rejects.toMatchObject({ code: 'E_UNIT_MANAGER' });
-    await until('the request', () => wasCalled);
+    await waitUntil('the request', () => wasCalled);
     await node[Symbol.asyncDispose]();
 
     await rejection;
@@ -139,8 +139,8 @@ describe('control socket', () => {
     ],
   ])('keeps the wire format for other versions: %s %j returns %j', async (call, args, expected) => {
     await using node = await serveTestNode();
-    node.unit('a.service', '[Service]\nExecStart=/a\n');
-    const form: CallForm = {
+    node.writeUnit('a.service', '[Service]\nExecStart=/a\n');
+    const form: CallCodec = {
       ...callForm(),
       writeCall: () => ({ call, words: args }),
       readLine: (json) => ({ kind: 'result', result: json }),
@@ -159,7 +159,7 @@ describe('unit files over the control socket', () => {
   it('enables and disables a unit, reporting each link once', async () => {
     await using node = await serveTestNode();
     const { files } = node.control;
-    node.unit('a.service', text);
+    node.writeUnit('a.service', text);
     const persistence = { runtime: false };
 
     expect(await files.stateOf('a.service')).toBe('disabled');
@@ -176,7 +176,7 @@ describe('unit files over the control socket', () => {
   it('masks a unit only if that overwrites no file', async () => {
     await using node = await serveTestNode();
     const { files } = node.control;
-    node.unit('a.service', text);
+    node.writeUnit('a.service', text);
     const link = '/etc/systemd/system/b.service';
 
     await expect(files.mask('a.service', { runtime: false })).rejects.toMatchObject({
@@ -198,8 +198,8 @@ describe('unit files over the control socket', () => {
 
   it("returns a unit's text with its drop-ins", async () => {
     await using node = await serveTestNode();
-    node.unit('a@.service', text);
-    node.put('run/systemd/system/a@1.service.d/10.conf', '[Service]\nNice=1\n');
+    node.writeUnit('a@.service', text);
+    node.writeFile('run/systemd/system/a@1.service.d/10.conf', '[Service]\nNice=1\n');
 
     expect(await node.control.files.textsOf('a@1.service')).toEqual([
       { path: '/etc/systemd/system/a@.service', text },
@@ -212,7 +212,7 @@ describe('unit files over the control socket', () => {
 describe('logs over the control socket', () => {
   it('reads from an offset, from the end, and from the start if the log was truncated', async () => {
     await using node = await serveTestNode();
-    node.put('logs/a.service.log', 'one\ntwo\n');
+    node.writeFile('logs/a.service.log', 'one\ntwo\n');
     const { logs } = node.control;
     const read = async (from: number) => {
       const chunk = await logs.read('a.service', from);

@@ -3,15 +3,15 @@ import { expect, it } from 'vitest';
 import { loadUnit } from '../../src/files/load.js';
 import { checkUnitText } from '../../src/options/check-text.js';
 import { parseEnvironmentFile } from '../../src/options/command-line.js';
-import { ignoredOptions } from '../../src/options/known-options.js';
-import { nodeRoot } from '../node-root.js';
+import { ignoredOptionWarnings } from '../../src/options/known-options.js';
+import { createTestNode } from '../node-root.js';
 
 const service = '[Service]\nExecStart=/bin/true\n';
 
 it.each(['a.service', 'a.service.d/10.conf'])('rejects %s if it exceeds 4 MiB', async (name) => {
-  await using node = nodeRoot();
-  node.put('etc/systemd/system/a.service', service);
-  node.put(`etc/systemd/system/${name}`, `${service}#`.padEnd(4 * 1024 * 1024 + 1, 'x'));
+  await using node = createTestNode();
+  node.writeFile('etc/systemd/system/a.service', service);
+  node.writeFile(`etc/systemd/system/${name}`, `${service}#`.padEnd(4 * 1024 * 1024 + 1, 'x'));
 
   expect(() => loadUnit(node.path, 'a.service')).toThrow(
     `/etc/systemd/system/${name}: larger than the limit of 4 MiB`,
@@ -19,10 +19,10 @@ it.each(['a.service', 'a.service.d/10.conf'])('rejects %s if it exceeds 4 MiB', 
 });
 
 it('loads a drop-in with more options and names than a function call can take as arguments', async () => {
-  await using node = nodeRoot();
-  node.put('etc/systemd/system/a.service', service);
+  await using node = createTestNode();
+  node.writeFile('etc/systemd/system/a.service', service);
   const names = `[Unit]\nAfter=${'a '.repeat(200_000)}\n`;
-  node.put(
+  node.writeFile(
     'etc/systemd/system/a.service.d/10.conf',
     `${names}[Service]\n${'Nice=x\n'.repeat(200_000)}`,
   );
@@ -31,7 +31,7 @@ it('loads a drop-in with more options and names than a function call can take as
 
   const unit = loaded.kind === 'loaded' ? loaded.unit : undefined;
   expect(unit?.list('Service', 'Nice')).toHaveLength(200_000);
-  expect(unit && ignoredOptions(unit)).toHaveLength(200_000);
+  expect(unit && ignoredOptionWarnings(unit)).toHaveLength(200_000);
   expect(checkUnitText('a.service', names, false)).toHaveLength(20);
 });
 

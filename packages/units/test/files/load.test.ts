@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { enableUnit } from '../../src/files/enable.js';
 import { loadUnit } from '../../src/files/load.js';
-import { resolveBelow } from '../../src/files/rooted.js';
-import { nodeRoot } from '../node-root.js';
+import { resolveInRoot } from '../../src/files/rooted.js';
+import { createTestNode } from '../node-root.js';
 
 function loadValues(root: string, name: string, key: string): readonly string[] | string {
   const loaded = loadUnit(root, name);
@@ -13,40 +13,40 @@ function loadValues(root: string, name: string, key: string): readonly string[] 
 
 describe('loadUnit', () => {
   it('uses the first directory in the search path that has the unit', async () => {
-    await using node = nodeRoot();
-    node.put('usr/lib/systemd/system/a.service', '[Service]\nx=usr\n');
-    node.put('run/systemd/system/a.service', '[Service]\nx=run\n');
+    await using node = createTestNode();
+    node.writeFile('usr/lib/systemd/system/a.service', '[Service]\nx=usr\n');
+    node.writeFile('run/systemd/system/a.service', '[Service]\nx=run\n');
 
     const before = loadValues(node.path, 'a.service', 'x');
-    node.put('etc/systemd/system/a.service', '[Service]\nx=etc\n');
+    node.writeFile('etc/systemd/system/a.service', '[Service]\nx=etc\n');
 
     expect([before, loadValues(node.path, 'a.service', 'x')]).toEqual([['run'], ['etc']]);
   });
 
   it('merges drop-ins from all directories by file name, preferring the earlier directory for equal names', async () => {
-    await using node = nodeRoot();
-    node.put('usr/lib/systemd/system/a.service', '[Service]\nx=0\n');
-    node.put('run/systemd/system/a.service.d/20.conf', '[Service]\nx=20run\n');
-    node.put('usr/lib/systemd/system/a.service.d/30.conf', '[Service]\nx=30usr\n');
-    node.put('etc/systemd/system/a.service.d/30.conf', '[Service]\nx=30etc\n');
-    node.put('etc/systemd/system/a.service.d/10.conf', '[Service]\nx=10\n');
-    node.put('etc/systemd/system/a.service.d/40.txt', '[Service]\nx=no\n');
+    await using node = createTestNode();
+    node.writeFile('usr/lib/systemd/system/a.service', '[Service]\nx=0\n');
+    node.writeFile('run/systemd/system/a.service.d/20.conf', '[Service]\nx=20run\n');
+    node.writeFile('usr/lib/systemd/system/a.service.d/30.conf', '[Service]\nx=30usr\n');
+    node.writeFile('etc/systemd/system/a.service.d/30.conf', '[Service]\nx=30etc\n');
+    node.writeFile('etc/systemd/system/a.service.d/10.conf', '[Service]\nx=10\n');
+    node.writeFile('etc/systemd/system/a.service.d/40.txt', '[Service]\nx=no\n');
 
     expect(loadValues(node.path, 'a.service', 'x')).toEqual(['0', '10', '20run', '30etc']);
   });
 
   it('loads an instance from its template, with the drop-ins of both', async () => {
-    await using node = nodeRoot();
-    node.unit('a@.service', '[Service]\nx=t\n');
-    node.unit('a@.service.d/1.conf', '[Service]\nx=d\n');
-    node.unit('a@1.service.d/2.conf', '[Service]\nx=i\n');
+    await using node = createTestNode();
+    node.writeUnit('a@.service', '[Service]\nx=t\n');
+    node.writeUnit('a@.service.d/1.conf', '[Service]\nx=d\n');
+    node.writeUnit('a@1.service.d/2.conf', '[Service]\nx=i\n');
 
     expect(loadValues(node.path, 'a@1.service', 'x')).toEqual(['t', 'd', 'i']);
   });
 
   it('treats a link to /dev/null or an empty file as a mask', async () => {
-    await using node = nodeRoot();
-    node.unit('a.service', '');
+    await using node = createTestNode();
+    node.writeUnit('a.service', '');
     symlinkSync('/dev/null', join(node.path, 'etc/systemd/system/b.service'));
 
     expect([
@@ -58,17 +58,17 @@ describe('loadUnit', () => {
   it.each(['../../../secret.service', '..', '', 'a/b.service'])(
     'does not find a unit by the name %j',
     async (name) => {
-      await using node = nodeRoot();
-      node.put('secret.service', '[Service]\nx=1\n');
-      node.unit('a/b.service', '[Service]\nx=1\n');
+      await using node = createTestNode();
+      node.writeFile('secret.service', '[Service]\nx=1\n');
+      node.writeUnit('a/b.service', '[Service]\nx=1\n');
 
       expect(loadUnit(node.path, name).kind).toBe('not-found');
     },
   );
 
   it('resolves absolute links inside the root, never on the host', async () => {
-    await using node = nodeRoot();
-    node.put('usr/lib/systemd/system/a.service', '[Service]\nx=1\n');
+    await using node = createTestNode();
+    node.writeFile('usr/lib/systemd/system/a.service', '[Service]\nx=1\n');
     mkdirSync(join(node.path, 'etc/systemd/system'), { recursive: true });
     const link = (name: string, to: string): void =>
       symlinkSync(to, join(node.path, 'etc/systemd/system', name));
@@ -89,27 +89,27 @@ describe('resolving a path inside a root', () => {
     ['/abs', '/etc'],
     ['/far/x', '/x'],
   ])('resolves %s to %s', async (path, expected) => {
-    await using node = nodeRoot();
+    await using node = createTestNode();
     symlinkSync('../../..', join(node.path, 'up'));
     symlinkSync('/etc', join(node.path, 'abs'));
     symlinkSync('/../../', join(node.path, 'far'));
 
-    expect(resolveBelow(node.path, path)).toBe(join(node.path, expected));
+    expect(resolveInRoot(node.path, path)).toBe(join(node.path, expected));
   });
 
   it('does not follow a final link when followLast is false', async () => {
-    await using node = nodeRoot();
+    await using node = createTestNode();
     symlinkSync('/etc', join(node.path, 'abs'));
 
-    expect(resolveBelow(node.path, '/abs', { followLast: false })).toBe(join(node.path, 'abs'));
+    expect(resolveInRoot(node.path, '/abs', { followLast: false })).toBe(join(node.path, 'abs'));
   });
 });
 
 describe('enableUnit', () => {
   it('links a template only if it has a DefaultInstance=', async () => {
-    await using node = nodeRoot();
-    node.unit('a@.service', '[Install]\nWantedBy=%p.target\nDefaultInstance=x\n');
-    node.unit('b@.service', '[Install]\nWantedBy=b.target\n');
+    await using node = createTestNode();
+    node.writeUnit('a@.service', '[Install]\nWantedBy=%p.target\nDefaultInstance=x\n');
+    node.writeUnit('b@.service', '[Install]\nWantedBy=b.target\n');
 
     const results = ['a@.service', 'b@.service', 'b@1.service'].map((name) =>
       enableUnit(node.path, name, { runtime: false }),
@@ -123,12 +123,12 @@ describe('enableUnit', () => {
   });
 
   it('creates the links that [Install] specifies, including those of the Also= units', async () => {
-    await using node = nodeRoot();
-    node.unit(
+    await using node = createTestNode();
+    node.writeUnit(
       'a.service',
       '[Install]\nWantedBy=x.target y.target\nAlias=b.service\nAlso=c.service\n',
     );
-    node.put(
+    node.writeFile(
       'usr/lib/systemd/system/c.service',
       '[Install]\nRequiredBy=x.target\nAlso=a.service\n',
     );
@@ -161,8 +161,8 @@ describe('enableUnit', () => {
   });
 
   it('replaces existing links', async () => {
-    await using node = nodeRoot();
-    node.unit('a.service', '[Install]\nWantedBy=x.target\n');
+    await using node = createTestNode();
+    node.writeUnit('a.service', '[Install]\nWantedBy=x.target\n');
     mkdirSync(join(node.path, 'etc/systemd/system/x.target.wants'));
     symlinkSync('/old', join(node.path, 'etc/systemd/system/x.target.wants/a.service'));
 
@@ -174,8 +174,8 @@ describe('enableUnit', () => {
   });
 
   it('creates no link for a name with path traversal', async () => {
-    await using node = nodeRoot();
-    node.unit('a.service', '[Install]\nWantedBy=../../../../evil\nAlias=../x\n');
+    await using node = createTestNode();
+    node.writeUnit('a.service', '[Install]\nWantedBy=../../../../evil\nAlias=../x\n');
 
     expect(enableUnit(node.path, 'a.service', { runtime: false })).toEqual({
       kind: 'enabled',
@@ -186,8 +186,8 @@ describe('enableUnit', () => {
   });
 
   it('returns the reason for skipping a masked or missing unit', async () => {
-    await using node = nodeRoot();
-    node.unit('m.service', '');
+    await using node = createTestNode();
+    node.writeUnit('m.service', '');
 
     expect(enableUnit(node.path, 'm.service', { runtime: false })).toMatchObject({
       reason: 'm.service is masked',

@@ -9,7 +9,7 @@ function nodeWithUnits(units: Readonly<Record<string, string>>): FakeNode {
   for (const [name, text] of Object.entries(units)) {
     const main = name.replace('.service', '');
     const service = name.endsWith('.service') ? `\n[Service]\nExecStart=/${main}\n` : '';
-    node.unit(name, `${text}${service}`);
+    node.writeUnit(name, `${text}${service}`);
   }
   return node;
 }

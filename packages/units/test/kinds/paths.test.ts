@@ -3,25 +3,25 @@ import { appendFileSync, mkdirSync, rmSync, statSync, symlinkSync } from 'node:f
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { fakeNode } from '../node-root.js';
-import type { NodeRoot } from '../node-root.js';
+import type { TestNode } from '../node-root.js';
 
 /**
  * Creates a node with an active a.path that has these lines, and an a.service that runs until the
  * test makes it exit.
  */
-async function startPathUnit(lines: string, prepare: (node: NodeRoot) => void = () => undefined) {
+async function startPathUnit(lines: string, prepare: (node: TestNode) => void = () => undefined) {
   const node = fakeNode();
-  node.unit('a.service', '[Service]\nExecStart=/a\n');
-  node.unit('a.path', `[Path]\n${lines}\n`);
+  node.writeUnit('a.service', '[Service]\nExecStart=/a\n');
+  node.writeUnit('a.path', `[Path]\n${lines}\n`);
   prepare(node);
   await node.supervisor.start('a.path');
   return Object.assign(node, {
     /** Advances the clock so that the paths are polled. Returns the number of service starts so far. */
-    async startsAfter(ms = 1_000) {
+    async countStartsAfter(ms = 1_000) {
       await node.clock.advance(ms);
       return node.processes.events.filter((event) => event === 'start /a').length;
     },
-    stateOfPath: () => node.subStateOf('a.path'),
+    pathUnitState: () => node.subStateOf('a.path'),
   });
 }
 
@@ -33,54 +33,58 @@ describe('path units', () => {
     ['PathExists=/srv/other\nPathExists=/srv/%p', 'srv/a'],
   ])('starts the service for as long as %s holds', async (lines, file) => {
     await using node = await startPathUnit(lines);
-    expect(await node.startsAfter()).toBe(0);
-    expect(await node.stateOfPath()).toBe('active waiting');
+    expect(await node.countStartsAfter()).toBe(0);
+    expect(await node.pathUnitState()).toBe('active waiting');
 
-    node.put(file, '');
-    expect(await node.startsAfter()).toBe(1);
-    expect(await node.stateOfPath()).toBe('active running');
-    node.processes.end('/a', {});
-    expect(await node.startsAfter()).toBe(2);
+    node.writeFile(file, '');
+    expect(await node.countStartsAfter()).toBe(1);
+    expect(await node.pathUnitState()).toBe('active running');
+    node.processes.exit('/a', {});
+    expect(await node.countStartsAfter()).toBe(2);
     rmSync(join(node.path, file));
-    node.processes.end('/a', {});
-    expect(await node.startsAfter()).toBe(2);
+    node.processes.exit('/a', {});
+    expect(await node.countStartsAfter()).toBe(2);
   });
 
   it('starts the service immediately if the path already exists', async () => {
-    await using node = await startPathUnit('PathExists=/srv/x', (node) => node.put('srv/x', ''));
+    await using node = await startPathUnit('PathExists=/srv/x', (node) =>
+      node.writeFile('srv/x', ''),
+    );
 
-    expect(await node.startsAfter(0)).toBe(1);
+    expect(await node.countStartsAfter(0)).toBe(1);
   });
 
   it.each([
-    ['PathChanged=/srv/x', 'is created', (node: NodeRoot) => node.put('srv/x', 'a')],
-    ['PathModified=/srv/old', 'is written', (node: NodeRoot) => node.put('srv/old', 'more')],
-    ['PathChanged=/srv/old', 'is removed', ({ path }: NodeRoot) => rmSync(join(path, 'srv/old'))],
-    ['PathChanged=/srv', 'gains a file', (node: NodeRoot) => node.put('srv/new', '')],
+    ['PathChanged=/srv/x', 'is created', (node: TestNode) => node.writeFile('srv/x', 'a')],
+    ['PathModified=/srv/old', 'is written', (node: TestNode) => node.writeFile('srv/old', 'more')],
+    ['PathChanged=/srv/old', 'is removed', ({ path }: TestNode) => rmSync(join(path, 'srv/old'))],
+    ['PathChanged=/srv', 'gains a file', (node: TestNode) => node.writeFile('srv/new', '')],
     [
       'PathModified=/srv',
       'contains a file that is written',
-      (node: NodeRoot) => node.put('srv/old', '1'),
+      (node: TestNode) => node.writeFile('srv/old', '1'),
     ],
   ])('starts the service once when the path of %s %s', async (lines, _, change) => {
-    await using node = await startPathUnit(lines, (node) => node.put('srv/old', ''));
-    expect(await node.startsAfter()).toBe(0);
+    await using node = await startPathUnit(lines, (node) => node.writeFile('srv/old', ''));
+    expect(await node.countStartsAfter()).toBe(0);
 
     change(node);
-    expect(await node.startsAfter()).toBe(1);
-    node.processes.end('/a', {});
-    expect(await node.startsAfter()).toBe(1);
+    expect(await node.countStartsAfter()).toBe(1);
+    node.processes.exit('/a', {});
+    expect(await node.countStartsAfter()).toBe(1);
   });
 
   it('waits for writes to finish with PathChanged=, but not with PathModified=', async () => {
     const countStartsWhileWriting = async (key: string): Promise<number> => {
-      await using node = await startPathUnit(`${key}=/srv/x`, (node) => node.put('srv/x', ''));
-      await node.startsAfter(0);
+      await using node = await startPathUnit(`${key}=/srv/x`, (node) =>
+        node.writeFile('srv/x', ''),
+      );
+      await node.countStartsAfter(0);
       for (let i = 0; i < 5; i += 1) {
         appendFileSync(join(node.path, 'srv/x'), 'more');
         await node.clock.advance(200);
       }
-      return await node.startsAfter(0);
+      return await node.countStartsAfter(0);
     };
 
     expect(await countStartsWhileWriting('PathChanged')).toBe(0);
@@ -89,13 +93,13 @@ describe('path units', () => {
 
   it('ignores changes made while the service is running', async () => {
     await using node = await startPathUnit('PathChanged=/srv/x');
-    node.put('srv/x', '');
-    expect(await node.startsAfter()).toBe(1);
+    node.writeFile('srv/x', '');
+    expect(await node.countStartsAfter()).toBe(1);
 
-    node.put('srv/x', 'seen');
-    node.processes.end('/a', {});
+    node.writeFile('srv/x', 'seen');
+    node.processes.exit('/a', {});
 
-    expect(await node.startsAfter()).toBe(1);
+    expect(await node.countStartsAfter()).toBe(1);
   });
 });
 
@@ -107,12 +111,12 @@ it('treats a path with a symlink loop as missing', async () => {
       symlinkSync('x', join(path, 'srv/x'));
     },
   );
-  expect(await node.startsAfter()).toBe(0);
+  expect(await node.countStartsAfter()).toBe(0);
 
   rmSync(join(node.path, 'srv/x'));
-  node.put('srv/x/z', '');
+  node.writeFile('srv/x/z', '');
 
-  expect(await node.startsAfter()).toBe(1);
+  expect(await node.countStartsAfter()).toBe(1);
 });
 
 it('creates the watched directories with MakeDirectory=', async () => {
@@ -125,10 +129,12 @@ it('creates the watched directories with MakeDirectory=', async () => {
 });
 
 it('fails with the reason when its service hits the start limit', async () => {
-  await using node = await startPathUnit('PathExists=/srv/x', (node) => node.put('srv/x', ''));
-  node.processes.ends('/a', {});
+  await using node = await startPathUnit('PathExists=/srv/x', (node) =>
+    node.writeFile('srv/x', ''),
+  );
+  node.processes.exitOnStart('/a', {});
 
-  expect(await node.startsAfter(10_000)).toBe(5);
+  expect(await node.countStartsAfter(10_000)).toBe(5);
   expect(node.stateOf('a.path')).toBe('failed');
   expect(node.reasonOf('a.path')).toMatch(/^a\.service does not start: .*start limit hit/);
 });
@@ -137,13 +143,13 @@ it('starts nothing after the path unit or the node has been stopped', async () =
   await using node = await startPathUnit('DirectoryNotEmpty=/srv');
   await node.supervisor.stop('a.path');
   mkdirSync(join(node.path, 'srv/x'), { recursive: true });
-  expect(await node.startsAfter()).toBe(0);
+  expect(await node.countStartsAfter()).toBe(0);
 
   await node.supervisor.start('a.path');
-  expect(await node.startsAfter()).toBe(1);
+  expect(await node.countStartsAfter()).toBe(1);
   await node.supervisor.stopAll();
 
-  expect(await node.startsAfter()).toBe(1);
+  expect(await node.countStartsAfter()).toBe(1);
   expect(node.clock.pendingTimers).toBe(0);
 });
 

@@ -4,12 +4,12 @@ import { existsSync, readFileSync, statSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import type { NetConnectOpts } from 'node:net';
 import { join } from 'node:path';
-import { ownNumber } from '@corral/kit/testing';
+import { uniqueProcessNumber } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { nodeRoot, plainMapping, until } from '../node-root.js';
-import type { NodeRoot } from '../node-root.js';
+import { createTestNode, identityMapping, waitUntil } from '../node-root.js';
+import type { TestNode } from '../node-root.js';
 
-const address = `127.8.${1 + (await ownNumber())}.1`;
+const address = `127.8.${1 + (await uniqueProcessNumber())}.1`;
 const port = 4100;
 
 /** A service that responds to each connection with its LISTEN_* variables, and logs each datagram. */
@@ -26,12 +26,12 @@ for (let fd = 3; fd < 3 + Number(LISTEN_FDS); fd += 1) {
 function nodeWithSocketUnit(
   lines: string,
   service = `ExecStart=${process.execPath} /%p.js`,
-): NodeRoot {
-  const node = nodeRoot({ mapping: { ...plainMapping, address } });
-  node.put('a.js', program);
+): TestNode {
+  const node = createTestNode({ mapping: { ...identityMapping, address } });
+  node.writeFile('a.js', program);
   const serviceLines = service.replace('/%p.js', join(node.path, 'a.js'));
-  node.unit('a.service', `[Service]\n${serviceLines}\n`);
-  node.unit('a.socket', `[Socket]\n${lines}\n[Install]\nWantedBy=sockets.target\n`);
+  node.writeUnit('a.service', `[Service]\n${serviceLines}\n`);
+  node.writeUnit('a.socket', `[Socket]\n${lines}\n[Install]\nWantedBy=sockets.target\n`);
   return node;
 }
 
@@ -76,7 +76,7 @@ describe('socket units', () => {
     async (method) => {
       await using node = nodeWithSocketUnit(`ListenStream=${port}`);
       const start = node.supervisor.start('a.socket');
-      await until('the start', () => node.stateOf('a.socket') !== undefined);
+      await waitUntil('the start', () => node.stateOf('a.socket') !== undefined);
 
       await node.supervisor[method]('a.socket');
 
@@ -97,7 +97,7 @@ describe('socket units', () => {
 
     const log = join(node.path, 'logs/a.service.log');
     const isLogged = () => existsSync(log) && readFileSync(log, 'utf8').includes('got hello');
-    await until('the datagram', isLogged);
+    await waitUntil('the datagram', isLogged);
   });
 
   it('fails and resets waiting connections if the service does not start', async () => {
@@ -125,7 +125,7 @@ describe('socket units', () => {
     );
     await expect(fetchResponse({ host: address, port })).rejects.toThrow('ECONNREFUSED');
 
-    node.unit('a.socket', '[Socket]\nListenStream=10.0.0.1:80\n');
+    node.writeUnit('a.socket', '[Socket]\nListenStream=10.0.0.1:80\n');
     expect(await node.supervisor.start('a.socket')).toBe('failed');
     expect(node.reasonOf('a.socket')).toBe(
       `${line}2: ListenStream=10.0.0.1:80 cannot be opened: this node has only the address ${address}`,
@@ -135,7 +135,7 @@ describe('socket units', () => {
 
 it('skips a socket with Accept=yes, naming the line, and a socket whose service is missing', async () => {
   await using node = nodeWithSocketUnit(`ListenStream=${port}\nAccept=yes`);
-  node.unit('sshd.socket', `[Socket]\nListenStream=${port}`);
+  node.writeUnit('sshd.socket', `[Socket]\nListenStream=${port}`);
 
   expect(await node.supervisor.start('a.socket')).toBe('skipped');
   expect(node.reasonOf('a.socket')).toMatch(/a\.socket:3: Accept=yes is not supported/);

@@ -12,13 +12,13 @@ import { fakeNode } from '../node-root.js';
 function nodeWithTimer(lines: string, service = 'Type=oneshot') {
   const node = fakeNode();
   const { processes } = node;
-  node.unit('a.service', `[Service]\nExecStart=/a\n${service}\n`);
-  node.unit('a.timer', `[Timer]\n${lines}\n[Install]\nWantedBy=timers.target\n`);
-  if (service === 'Type=oneshot') processes.ends('/a', {});
+  node.writeUnit('a.service', `[Service]\nExecStart=/a\n${service}\n`);
+  node.writeUnit('a.timer', `[Timer]\n${lines}\n[Install]\nWantedBy=timers.target\n`);
+  if (service === 'Type=oneshot') processes.exitOnStart('/a', {});
   return Object.assign(node, {
     /** The number of times that the timer's service was started. */
-    starts: () => processes.events.filter((event) => event === 'start /a').length,
-    stateOfTimer: () => node.subStateOf('a.timer'),
+    startCount: () => processes.events.filter((event) => event === 'start /a').length,
+    timerState: () => node.subStateOf('a.timer'),
   });
 }
 
@@ -65,7 +65,7 @@ describe('timer units', () => {
 
     const startTimes: number[] = [];
     for (let time = 0; time <= times.at(-1)!; time += minute) {
-      if (node.starts() > startTimes.length) startTimes.push(time);
+      if (node.startCount() > startTimes.length) startTimes.push(time);
       if (time < times.at(-1)!) await node.clock.advance(minute);
     }
 
@@ -74,14 +74,14 @@ describe('timer units', () => {
 
   it("uses the node's time zone", async () => {
     await using node = nodeWithTimer('OnCalendar=15:00');
-    node.put('etc/hostname', '');
+    node.writeFile('etc/hostname', '');
     symlinkSync('../usr/share/zoneinfo/Europe/Berlin', join(node.path, 'etc/localtime'));
     await node.supervisor.start('a.timer');
 
     await node.clock.advance(33 * minute);
-    expect(node.starts()).toBe(0);
+    expect(node.startCount()).toBe(0);
     await node.clock.advance(minute);
-    expect(node.starts()).toBe(1);
+    expect(node.startCount()).toBe(1);
   });
 
   it('notices within a minute that the wall clock was set forward', async () => {
@@ -91,7 +91,7 @@ describe('timer units', () => {
     node.clock.stepWallTime(8 * hour);
     await node.clock.advance(minute);
 
-    expect(node.starts()).toBe(1);
+    expect(node.startCount()).toBe(1);
   });
 
   it('delays by less than RandomizedDelaySec=, and always by the same amount with FixedRandomDelay=', async () => {
@@ -116,12 +116,12 @@ describe('timer units', () => {
     await node.supervisor.start('a.timer');
 
     await node.clock.advance(hour);
-    expect(node.starts()).toBe(1);
-    expect(await node.stateOfTimer()).toBe('active running');
-    node.processes.end('/a', {});
+    expect(node.startCount()).toBe(1);
+    expect(await node.timerState()).toBe('active running');
+    node.processes.exit('/a', {});
     await node.clock.advance(1);
 
-    expect(node.starts()).toBe(2);
+    expect(node.startCount()).toBe(2);
   });
 
   it('catches up after boot on a time missed while the node was down, with Persistent=', async () => {
@@ -130,13 +130,13 @@ describe('timer units', () => {
     await node.supervisor.boot();
     await node.supervisor.stopAll();
     await node.clock.advance(36 * hour);
-    expect(node.starts()).toBe(0);
+    expect(node.startCount()).toBe(0);
 
     await node.supervisor.boot();
     await node.clock.advance(1);
-    expect(node.starts()).toBe(1);
+    expect(node.startCount()).toBe(1);
     await node.clock.advance(6 * hour);
-    expect(node.starts()).toBe(1);
+    expect(node.startCount()).toBe(1);
   });
 
   it('does not elapse while the node is paused, and catches up once on resume', async () => {
@@ -145,11 +145,11 @@ describe('timer units', () => {
 
     node.supervisor.signalAll('SIGSTOP');
     await node.clock.advance(hour);
-    expect(node.starts()).toBe(0);
+    expect(node.startCount()).toBe(0);
     node.supervisor.signalAll('SIGCONT');
     await node.clock.advance(1);
 
-    expect(node.starts()).toBe(1);
+    expect(node.startCount()).toBe(1);
   });
 });
 
@@ -158,13 +158,13 @@ describe('a timer with no next elapse', () => {
     await using node = nodeWithTimer('OnUnitActiveSec=45');
     await node.supervisor.start('a.timer');
     await node.clock.advance(hour);
-    expect(await node.stateOfTimer()).toBe('active elapsed');
+    expect(await node.timerState()).toBe('active elapsed');
     expect(node.reasonOf('a.timer')).toBe('relative to the first start of a.service');
 
     await node.supervisor.start('a.service');
     await node.clock.advance(45_000);
 
-    expect(node.starts()).toBe(2);
+    expect(node.startCount()).toBe(2);
     expect(node.reasonOf('a.timer')).toBeUndefined();
   });
 
@@ -177,8 +177,8 @@ describe('a timer with no next elapse', () => {
 
     await node.clock.advance(2_000);
 
-    expect(node.starts()).toBe(1);
-    expect(await node.stateOfTimer()).toBe(state);
+    expect(node.startCount()).toBe(1);
+    expect(await node.timerState()).toBe(state);
   });
 });
 
@@ -190,7 +190,7 @@ it('starts nothing and leaves no pending clock timer after the timer unit is sto
   await node.supervisor.start('a.service');
   await node.clock.advance(hour);
 
-  expect(node.starts()).toBe(1);
+  expect(node.startCount()).toBe(1);
   expect(node.clock.pendingTimers).toBe(0);
 });
 
@@ -204,8 +204,8 @@ it('starts a service that the timer names by an alias', async () => {
 
   await node.clock.advance(1_000);
 
-  expect(node.starts()).toBe(1);
-  expect(await node.stateOfTimer()).toBe('active running');
+  expect(node.startCount()).toBe(1);
+  expect(await node.timerState()).toBe('active running');
 });
 
 it.each([
@@ -218,7 +218,7 @@ it.each([
   ],
 ])('fails a timer with %j and gives the reason', async (lines, reason) => {
   await using node = nodeWithTimer(lines);
-  node.unit('b.service', '[Service]\n');
+  node.writeUnit('b.service', '[Service]\n');
 
   expect(await node.supervisor.start('a.timer')).toBe('failed');
   expect(node.reasonOf('a.timer')).toContain(reason);
@@ -242,8 +242,8 @@ it('warns about ignored timer options with their line numbers', async () => {
 
 it('shows timers in systemctl as systemd does', async () => {
   await using node = nodeWithTimer('OnCalendar=hourly');
-  node.unit('b.timer', '[Timer]\nOnUnitActiveSec=1h\nUnit=b.service\n');
-  node.unit('b.service', '[Service]\nExecStart=/b\n');
+  node.writeUnit('b.timer', '[Timer]\nOnUnitActiveSec=1h\nUnit=b.service\n');
+  node.writeUnit('b.service', '[Service]\nExecStart=/b\n');
   const systemctl = async (line: string): Promise<string> => {
     let output = '';
     const stdout = (text: string): void => void (output += text);

@@ -4,9 +4,9 @@ import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { systemctlUnits } from '../../src/manager/systemctl.js';
+import { systemctlUnitManager } from '../../src/manager/systemctl.js';
 import { runProgram } from '../../src/processes/run-program.js';
-import type { Finished } from '../../src/processes/run-program.js';
+import type { ProgramResult } from '../../src/processes/run-program.js';
 
 const showOutput = `MainPID=91
 Result=success
@@ -34,15 +34,15 @@ InactiveEnterTimestamp=
 `;
 
 /** `results` is keyed by command line prefix. All other commands succeed. */
-function fakeSystemctl(results: Readonly<Record<string, Finished>>) {
+function fakeSystemctl(results: Readonly<Record<string, ProgramResult>>) {
   const commands: string[] = [];
-  const units = systemctlUnits((program, args) => {
+  const units = systemctlUnitManager((program, args) => {
     const line = [program, ...args].join(' ');
     commands.push(line);
     const key = Object.keys(results).find((prefix) => line.startsWith(prefix));
     return Promise.resolve(results[key ?? ''] ?? { code: 0, output: '' });
   });
-  return { ran: commands, units };
+  return { commands, units };
 }
 
 describe('the systemctl unit manager', () => {
@@ -68,7 +68,7 @@ describe('the systemctl unit manager', () => {
   it('writes a loaded unit to a world-readable file', async () => {
     const dir = mkdtempSync(join(tmpdir(), 'corral-units-'));
     onTestFinished(() => rmSync(dir, { recursive: true }));
-    const units = systemctlUnits((program, args, options) =>
+    const units = systemctlUnitManager((program, args, options) =>
       program === 'systemctl'
         ? Promise.resolve({ code: 0, output: '' })
         : runProgram(
@@ -87,7 +87,7 @@ describe('the systemctl unit manager', () => {
   });
 
   it('rejects a pattern without running systemctl', async () => {
-    const { ran: commands, units } = fakeSystemctl({});
+    const { commands, units } = fakeSystemctl({});
 
     await expect(units.stop('*.service')).rejects.toMatchObject({ code: 'E_UNIT_NAME' });
 
@@ -96,7 +96,7 @@ describe('the systemctl unit manager', () => {
 
   it('keeps the file of a unit that it cannot stop', async () => {
     const output = 'Job for a.service canceled.\n';
-    const { ran: commands, units } = fakeSystemctl({ 'systemctl stop': { code: 1, output } });
+    const { commands, units } = fakeSystemctl({ 'systemctl stop': { code: 1, output } });
 
     await expect(units.unload('a.service')).rejects.toMatchObject({
       code: 'E_UNIT_MANAGER',

@@ -72,7 +72,7 @@ describe('conditions', () => {
   it('reports a missing component for a unit that ships with the node', async () => {
     await using node = nodeWithUnitText('');
     const text = '[Unit]\nConditionPathExists=/usr/bin/b\n[Service]\nExecStart=/usr/bin/b\n';
-    node.put('usr/lib/systemd/system/b.service', text);
+    node.writeFile('usr/lib/systemd/system/b.service', text);
 
     expect(await node.supervisor.start('b.service')).toBe('skipped');
     expect(node.reasonOf('b.service')).toBe(
@@ -84,7 +84,7 @@ describe('conditions', () => {
     await using node = nodeWithUnitText(
       '[Unit]\nRequires=b.service\nAfter=b.service\n[Service]\nExecStart=/a\n',
     );
-    node.unit('b.service', '[Unit]\nConditionPathExists=/none\n[Service]\nExecStart=/b\n');
+    node.writeUnit('b.service', '[Unit]\nConditionPathExists=/none\n[Service]\nExecStart=/b\n');
 
     expect(await node.supervisor.start('a.service')).toBe('done');
     expect(node.stateOf('b.service')).toBe('skipped');

@@ -6,17 +6,20 @@ import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { isAlive } from '@corral/kit';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { processesOf } from '../../src/processes/process-table.js';
+import { findInvocationProcesses } from '../../src/processes/process-table.js';
 import { machineProcesses } from '../../src/processes/processes.js';
-import { nodeRoot, plainMapping, until } from '../node-root.js';
-import type { NodeRoot } from '../node-root.js';
+import { createTestNode, identityMapping, waitUntil } from '../node-root.js';
+import type { TestNode } from '../node-root.js';
 
 /** Returns the unit's log without the supervisor's lines. */
-function programOutput(node: NodeRoot, name: string): string {
+function programOutput(node: TestNode, name: string): string {
   return node.logOf(name).replace(/^\{"time":.*"pkg":"units".*\n/gm, '');
 }
 
-const shellAsServerMapping = { ...plainMapping, isOwnServer: (path: string) => path === '/bin/sh' };
+const shellAsServerMapping = {
+  ...identityMapping,
+  isOwnServer: (path: string) => path === '/bin/sh',
+};
 
 it('lists a process even while it is in the middle of an exec', async () => {
   const execLoop = '[ "$1" -gt 0 ] && exec sh -c "$0" "$0" $(($1 - 1))';
@@ -26,17 +29,17 @@ it('lists a process even while it is in the middle of an exec', async () => {
   onTestFinished(() => void child.kill('SIGKILL'));
   await once(child, 'spawn');
 
-  const counts = Array.from({ length: 60 }, () => processesOf(invocation).length);
+  const counts = Array.from({ length: 60 }, () => findInvocationProcesses(invocation).length);
 
   expect(new Set(counts)).toEqual(new Set([1]));
 });
 
 describe('real processes', () => {
   it('applies the environment, working directory and umask, and logs the output', async () => {
-    await using node = nodeRoot();
-    node.put('etc/env', 'B="two words"\n');
-    node.put('srv/here', '');
-    node.unit(
+    await using node = createTestNode();
+    node.writeFile('etc/env', 'B="two words"\n');
+    node.writeFile('srv/here', '');
+    node.writeUnit(
       'a.service',
       '[Service]\nType=oneshot\nUMask=0077\nWorkingDirectory=/srv\nEnvironment=A=%n\n' +
         'EnvironmentFile=/etc/env\nExecStart=/bin/sh -c "echo $$A:$$B:$$INVOCATION_ID; pwd; touch made" ; \\\n' +
@@ -53,31 +56,34 @@ describe('real processes', () => {
   });
 
   it('kills the rest of the group when the main process exits', async () => {
-    await using node = nodeRoot();
-    node.unit(
+    await using node = createTestNode();
+    node.writeUnit(
       'a.service',
       '[Service]\nExecStart=/bin/sh -c "sleep 600 & echo $! >&2; exec sleep 601"\n',
     );
     await node.supervisor.start('a.service');
-    await until('the child to write its pid', () => programOutput(node, 'a.service').trim() !== '');
+    await waitUntil(
+      'the child to write its pid',
+      () => programOutput(node, 'a.service').trim() !== '',
+    );
     const child = Number(programOutput(node, 'a.service').trim());
     const main = node.supervisor.pidOf('a.service')!;
 
     process.kill(main, 'SIGKILL');
-    await until('the child to exit', () => !isAlive(child));
+    await waitUntil('the child to exit', () => !isAlive(child));
 
     expect(node.stateOf('a.service')).toBe('failed');
     expect(node.reasonOf('a.service')).toBe('killed by SIGKILL');
   });
 
   it('sends SIGKILL to a paused process that ignores SIGTERM', async () => {
-    await using node = nodeRoot();
-    node.unit(
+    await using node = createTestNode();
+    node.writeUnit(
       'a.service',
       '[Service]\nTimeoutStopSec=200ms\nExecStart=/bin/sh -c "trap : TERM; echo ready; while :; do sleep 0.05; done"\n',
     );
     await node.supervisor.start('a.service');
-    await until('the trap to be set', () => programOutput(node, 'a.service').includes('ready'));
+    await waitUntil('the trap to be set', () => programOutput(node, 'a.service').includes('ready'));
     const pid = node.supervisor.pidOf('a.service')!;
     node.supervisor.signalAll('SIGSTOP');
 
@@ -89,8 +95,8 @@ describe('real processes', () => {
   });
 
   it('becomes active when a server writes READY=1 to its pipe', async () => {
-    await using node = nodeRoot({ mapping: shellAsServerMapping });
-    node.unit(
+    await using node = createTestNode({ mapping: shellAsServerMapping });
+    node.writeUnit(
       'a.service',
       '[Service]\nType=notify\nExecStart=/bin/sh -c "echo READ >&3; sleep 0.2; echo READY=1 >&3; cat <&3"\n',
     );
@@ -102,16 +108,16 @@ describe('real processes', () => {
   });
 
   it('fails the start if the process exits before it is ready', async () => {
-    await using node = nodeRoot({ mapping: shellAsServerMapping });
-    node.unit('a.service', '[Service]\nType=notify\nExecStart=/bin/sh -c "exit 4"\n');
+    await using node = createTestNode({ mapping: shellAsServerMapping });
+    node.writeUnit('a.service', '[Service]\nType=notify\nExecStart=/bin/sh -c "exit 4"\n');
 
     expect(await node.supervisor.start('a.service')).toBe('failed');
     expect(node.reasonOf('a.service')).toBe('/bin/sh exited with 4');
   });
 
   it('fails the start with the reason if the program cannot be executed', async () => {
-    await using node = nodeRoot();
-    node.unit('a.service', '[Service]\nExecStart=/nonexistent/program\n');
+    await using node = createTestNode();
+    node.writeUnit('a.service', '[Service]\nExecStart=/nonexistent/program\n');
 
     expect(await node.supervisor.start('a.service')).toBe('failed');
     expect(node.reasonOf('a.service')).toContain(
@@ -120,8 +126,8 @@ describe('real processes', () => {
   });
 
   it('restarts a crashed service with a new pid', async () => {
-    await using node = nodeRoot();
-    node.unit(
+    await using node = createTestNode();
+    node.writeUnit(
       'a.service',
       '[Service]\nRestart=always\nRestartSec=10ms\nExecStart=/bin/sleep 600\n',
     );
@@ -129,7 +135,7 @@ describe('real processes', () => {
     const first = node.supervisor.pidOf('a.service')!;
 
     process.kill(first, 'SIGKILL');
-    await until(
+    await waitUntil(
       'the service to restart',
       () => ![undefined, first].includes(node.supervisor.pidOf('a.service')),
     );
@@ -138,14 +144,14 @@ describe('real processes', () => {
   });
 
   it.each(['killAll', 'stopAll'] as const)('cancels a pending start on %s', async (method) => {
-    await using node = nodeRoot();
-    node.unit('a.service', '[Service]\nType=oneshot\nExecStart=/bin/sleep 600\n');
-    node.unit(
+    await using node = createTestNode();
+    node.writeUnit('a.service', '[Service]\nType=oneshot\nExecStart=/bin/sleep 600\n');
+    node.writeUnit(
       'b.service',
       '[Unit]\nWants=a.service\nAfter=a.service\n[Service]\nExecStart=/bin/sleep 601\n',
     );
     const starting = node.supervisor.start('b.service');
-    await until('a.service to run', () => node.supervisor.pidOf('a.service') !== undefined);
+    await waitUntil('a.service to run', () => node.supervisor.pidOf('a.service') !== undefined);
 
     await node.supervisor[method]();
 

@@ -3,22 +3,22 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
-import { managerRules } from '@corral/units/testing';
+import { managerContractTests } from '@corral/units/testing';
 import { describe, expect, it } from 'vitest';
-import { systemctlUnits } from '../../src/manager/systemctl.js';
-import type { Run } from '../../src/processes/run-program.js';
+import { systemctlUnitManager } from '../../src/manager/systemctl.js';
+import type { ProgramRunner } from '../../src/processes/run-program.js';
 import { runJournalctl } from '../../src/programs/journalctl/run.js';
-import type { Surroundings } from '../../src/programs/program.js';
+import type { ProgramContext } from '../../src/programs/program.js';
 import { runSystemctl } from '../../src/programs/systemctl/run.js';
-import { ago } from '../../src/programs/systemctl/times.js';
-import { fakeNode, nodeRoot } from '../node-root.js';
-import type { NodeRoot } from '../node-root.js';
+import { formatTimeAgo } from '../../src/programs/systemctl/times.js';
+import { fakeNode, createTestNode } from '../node-root.js';
+import type { TestNode } from '../node-root.js';
 
 type RunResult = { readonly code: number; readonly out: string; readonly err: string };
 
 /** Adds helpers that run the node's programs against its control interface and `clock`. */
-function withPrograms<T extends NodeRoot>(node: T, clock: Clock) {
-  const createContext = (output: { out: string; err: string }): Surroundings => ({
+function withPrograms<T extends TestNode>(node: T, clock: Clock) {
+  const createContext = (output: { out: string; err: string }): ProgramContext => ({
     control: node.control,
     hostname: 'n1',
     clock,
@@ -35,7 +35,7 @@ function withPrograms<T extends NodeRoot>(node: T, clock: Clock) {
         : await runSystemctl([first ?? '', ...rest], createContext(output));
     return { code, ...output };
   };
-  return Object.assign(node, { surroundings: createContext, run });
+  return Object.assign(node, { createContext, run });
 }
 
 function nodeWithPrograms() {
@@ -46,24 +46,27 @@ function nodeWithPrograms() {
 const installSection = '[Install]\nWantedBy=multi-user.target\n';
 
 describe('systemctl on a node', () => {
-  it.each(managerRules)('satisfies the systemctl unit manager: $name', async ({ check }) => {
-    await using node = withPrograms(nodeRoot(), systemClock);
-    // That manager writes and removes unit files itself, with sh and rm.
-    const run: Run = async (program, args, { input = '' } = {}) => {
-      const hostPath = join(node.path, args.at(-1) ?? '');
-      if (program === 'rm') rmSync(hostPath, { force: true });
-      if (program === 'sh') {
-        mkdirSync(dirname(hostPath), { recursive: true });
-        writeFileSync(hostPath, input);
-      }
-      if (program !== 'systemctl') return { code: 0, output: '' };
-      const output = { out: '', err: '' };
-      const code = await runSystemctl(args, node.surroundings(output));
-      return { code, output: output.out + output.err };
-    };
+  it.each(managerContractTests)(
+    'satisfies the systemctl unit manager: $name',
+    async ({ check }) => {
+      await using node = withPrograms(createTestNode(), systemClock);
+      // That manager writes and removes unit files itself, with sh and rm.
+      const run: ProgramRunner = async (program, args, { input = '' } = {}) => {
+        const hostPath = join(node.path, args.at(-1) ?? '');
+        if (program === 'rm') rmSync(hostPath, { force: true });
+        if (program === 'sh') {
+          mkdirSync(dirname(hostPath), { recursive: true });
+          writeFileSync(hostPath, input);
+        }
+        if (program !== 'systemctl') return { code: 0, output: '' };
+        const output = { out: '', err: '' };
+        const code = await runSystemctl(args, node.createContext(output));
+        return { code, output: output.out + output.err };
+      };
 
-    await check(systemctlUnits(run));
-  });
+      await check(systemctlUnitManager(run));
+    },
+  );
 
   it.each([
     ['start none', 5, 'Failed to start none.service: Unit none.service not found.\n'],
@@ -98,12 +101,12 @@ describe('systemctl on a node', () => {
     ['--bogus', 1, "systemctl: Unknown option '--bogus'\n"],
   ])('runs "%s" with exit code %i', async (line, code, err) => {
     await using node = nodeWithPrograms();
-    node.unit('a.service', '[Service]\nExecStart=/a\n');
-    node.unit('up.service', '[Service]\nExecStart=/up\n');
-    node.unit('masked.service', '');
-    node.unit('bad.service', '[Service]\nType=oneshot\nExecStart=/bad\n');
-    node.unit('unmet.service', '[Unit]\nConditionPathExists=/no\n[Service]\nExecStart=/a\n');
-    node.processes.ends('/bad', { code: 3 });
+    node.writeUnit('a.service', '[Service]\nExecStart=/a\n');
+    node.writeUnit('up.service', '[Service]\nExecStart=/up\n');
+    node.writeUnit('masked.service', '');
+    node.writeUnit('bad.service', '[Service]\nType=oneshot\nExecStart=/bad\n');
+    node.writeUnit('unmet.service', '[Unit]\nConditionPathExists=/no\n[Service]\nExecStart=/a\n');
+    node.processes.exitOnStart('/bad', { code: 3 });
     await node.supervisor.start('up.service');
 
     expect(await node.run(line)).toEqual({ code, out: '', err });
@@ -116,7 +119,7 @@ describe('systemctl on a node', () => {
       expect(await node.run(line)).toEqual({ code: 0, out: '', err: '' });
     }
 
-    expect(node.orders).toEqual(['reboot', 'turn off', 'turn off']);
+    expect(node.powerRequests).toEqual(['reboot', 'turn off', 'turn off']);
   });
 
   it.each([
@@ -135,9 +138,12 @@ describe('systemctl on a node', () => {
     ['cat bad', 0, '# /etc/systemd/system/bad.service\n[Service]\nType=oneshot\nExecStart=/bad\n'],
   ])('runs "%s" with exit code %i and output %j', async (line, code, out) => {
     await using node = nodeWithPrograms();
-    node.unit('up.service', `[Unit]\nDescription=Up\n[Service]\nExecStart=/up\n${installSection}`);
-    node.unit('bad.service', '[Service]\nType=oneshot\nExecStart=/bad\n');
-    node.processes.ends('/bad', { code: 3 });
+    node.writeUnit(
+      'up.service',
+      `[Unit]\nDescription=Up\n[Service]\nExecStart=/up\n${installSection}`,
+    );
+    node.writeUnit('bad.service', '[Service]\nType=oneshot\nExecStart=/bad\n');
+    node.processes.exitOnStart('/bad', { code: 3 });
     await node.run('start up bad');
 
     expect(await node.run(line)).toEqual({ code, out, err: '' });
@@ -145,10 +151,13 @@ describe('systemctl on a node', () => {
 
   it('shows a unit, its files and the end of its log with status', async () => {
     await using node = nodeWithPrograms();
-    node.unit('up.service', `[Unit]\nDescription=Up\n[Service]\nExecStart=/up\n${installSection}`);
-    node.put('etc/systemd/system/up.service.d/10.conf', '[Service]\nNice=0\n');
+    node.writeUnit(
+      'up.service',
+      `[Unit]\nDescription=Up\n[Service]\nExecStart=/up\n${installSection}`,
+    );
+    node.writeFile('etc/systemd/system/up.service.d/10.conf', '[Service]\nNice=0\n');
     await node.run('start up');
-    node.put('logs/up.service.log', '{"time":"2026-01-02T03:04:05.000Z"}\nhello\n');
+    node.writeFile('logs/up.service.log', '{"time":"2026-01-02T03:04:05.000Z"}\nhello\n');
     await node.clock.advance(65_000);
 
     const { code, out } = await node.run('status -l up -n 1 --no-pager');
@@ -171,7 +180,7 @@ ${localTime('2026-01-02T03:04:05Z')} n1 up: hello
     'runs "%s" after an invalid unit name was requested',
     async (line) => {
       await using node = nodeWithPrograms();
-      node.unit('a.service', '[Service]\nExecStart=/a\n');
+      node.writeUnit('a.service', '[Service]\nExecStart=/a\n');
       await node.supervisor.boot([
         { command: 'start', unit: 'a.service' },
         { command: 'start', unit: 'web' },
@@ -183,7 +192,7 @@ ${localTime('2026-01-02T03:04:05Z')} n1 up: hello
 
   it('finds a service with a dot in its name', async () => {
     await using node = nodeWithPrograms();
-    node.unit('my.app.service', '[Service]\n');
+    node.writeUnit('my.app.service', '[Service]\n');
 
     expect((await node.run('cat my.app')).out).toBe(
       '# /etc/systemd/system/my.app.service\n[Service]\n',
@@ -192,7 +201,7 @@ ${localTime('2026-01-02T03:04:05Z')} n1 up: hello
 
   it('starts a unit with enable --now, and stops it with disable --now', async () => {
     await using node = nodeWithPrograms();
-    node.unit('up.service', `[Service]\nExecStart=/up\n${installSection}`);
+    node.writeUnit('up.service', `[Service]\nExecStart=/up\n${installSection}`);
     const link = '/etc/systemd/system/multi-user.target.wants/up.service';
 
     const enabled = await node.run('enable --now up');
@@ -210,7 +219,7 @@ ${localTime('2026-01-02T03:04:05Z')} n1 up: hello
     [90_000_000, '1 day 1h ago'],
     [200_000_000, '2 days ago'],
   ])('formats %i ms as %s', (ms, text) => {
-    expect(ago(ms)).toBe(text);
+    expect(formatTimeAgo(ms)).toBe(text);
   });
 });
 
@@ -226,8 +235,8 @@ describe('journalctl on a node', () => {
 
   it('merges the logs of units by time', async () => {
     await using node = nodeWithPrograms();
-    node.put('logs/a.service.log', `${line(1, 'Started a.service.')}one\n`);
-    node.put(
+    node.writeFile('logs/a.service.log', `${line(1, 'Started a.service.')}one\n`);
+    node.writeFile(
       'logs/b.service.log',
       `${line(0, 'Started b.service.')}${line(2, 'Stopped b.service.')}`,
     );
@@ -252,7 +261,7 @@ describe('journalctl on a node', () => {
   it('prints a line unchanged if it only resembles a supervisor line', async () => {
     await using node = nodeWithPrograms();
     const lookalikeLine = '{"time":"2026-01-02T03:04:05.000Z","level":"info", oops,"pkg":"units"}';
-    node.put('logs/a.service.log', `${lookalikeLine}\n`);
+    node.writeFile('logs/a.service.log', `${lookalikeLine}\n`);
 
     expect(await node.run('journalctl -u a -o cat')).toEqual({
       code: 0,
@@ -264,22 +273,22 @@ describe('journalctl on a node', () => {
   it('returns the complete last lines of a long log', async () => {
     await using node = nodeWithPrograms();
     const long = 'é'.repeat(40_000);
-    node.put('logs/a.service.log', `${'x\n'.repeat(200_000)}${long}\n${long}\nend`);
+    node.writeFile('logs/a.service.log', `${'x\n'.repeat(200_000)}${long}\n${long}\nend`);
 
     expect((await node.run('journalctl -u a -n 3 -o cat')).out).toBe(`${long}\n${long}\nend\n`);
   });
 
   it('follows logs line by line, including those of units that appear later', async () => {
     await using node = nodeWithPrograms();
-    node.put('logs/a.service.log', 'one\ntwo');
+    node.writeFile('logs/a.service.log', 'one\ntwo');
     const controller = new AbortController();
     const output = { out: '', err: '' };
     const args = ['-f', '-n', '0', '-o', 'cat'];
 
-    const following = runJournalctl(args, node.surroundings(output), controller.signal);
+    const following = runJournalctl(args, node.createContext(output), controller.signal);
     await node.clock.advance(200);
-    node.put('logs/a.service.log', 'one\ntwo, three\nfo');
-    node.put('logs/b.service.log', 'new\n');
+    node.writeFile('logs/a.service.log', 'one\ntwo, three\nfo');
+    node.writeFile('logs/b.service.log', 'new\n');
     await node.clock.advance(200);
     await node.clock.advance(200);
     controller.abort();
@@ -291,7 +300,7 @@ describe('journalctl on a node', () => {
   it('reads a long log in chunks and each byte only once, even if a line grows', async () => {
     await using node = nodeWithPrograms();
     const text = `${'a line of a log\n'.repeat(100_000)}begun`;
-    node.put('logs/a.service.log', text);
+    node.writeFile('logs/a.service.log', text);
     const { logs } = node.control;
     const reads: number[] = [];
     const read: typeof logs.read = async (unit, from) => {
@@ -302,14 +311,14 @@ describe('journalctl on a node', () => {
     const controller = new AbortController();
     const chunks: string[] = [];
     const context = {
-      ...node.surroundings({ out: '', err: '' }),
+      ...node.createContext({ out: '', err: '' }),
       control: { ...node.control, logs: { ...logs, read } },
       stdout: (chunk: string) => void chunks.push(chunk),
     };
 
     const following = runJournalctl(['-f', '-n', 'all', '-o', 'cat'], context, controller.signal);
     for (let i = 0; i < 5; i += 1) await node.clock.advance(200);
-    node.put('logs/a.service.log', `${text} and ended\n`);
+    node.writeFile('logs/a.service.log', `${text} and ended\n`);
     await node.clock.advance(200);
     controller.abort();
     await following;

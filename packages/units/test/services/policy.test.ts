@@ -6,7 +6,7 @@ import {
   StartLimit,
   isCleanExit,
   mayRestart,
-  resultOf,
+  exitToResult,
 } from '../../src/services/restart-policy.js';
 import { orderUnits } from '../../src/supervisor/ordering.js';
 
@@ -36,7 +36,9 @@ describe('Restart=', () => {
     ] as const;
 
     const marks = exits.map((exit) =>
-      mayRestart(config, isCleanExit(exit, config) ? 'success' : resultOf(exit), exit) ? '+' : '-',
+      mayRestart(config, isCleanExit(exit, config) ? 'success' : exitToResult(exit), exit)
+        ? '+'
+        : '-',
     );
 
     expect(marks.join('')).toBe(expected);
@@ -55,7 +57,7 @@ describe('Restart=', () => {
       const config = parseService(`Restart=${policy}\n${extraOption}`);
       const exit = { code, signal };
 
-      const result = isCleanExit(exit, config) ? 'success' : resultOf(exit);
+      const result = isCleanExit(exit, config) ? 'success' : exitToResult(exit);
 
       expect(mayRestart(config, result, exit)).toBe(expected);
     },
@@ -67,18 +69,18 @@ describe('StartLimit', () => {
     const limit = new StartLimit();
     const config = parseService('');
 
-    const allowed = [0, 1, 2, 3, 4, 5].map((time) => limit.take(time * 1_000, config));
+    const allowed = [0, 1, 2, 3, 4, 5].map((time) => limit.tryStart(time * 1_000, config));
 
     expect(allowed).toEqual([true, true, true, true, true, false]);
-    expect(limit.take(10_000, config)).toBe(true);
-    expect(limit.take(10_001, config)).toBe(false);
+    expect(limit.tryStart(10_000, config)).toBe(true);
+    expect(limit.tryStart(10_001, config)).toBe(false);
   });
 
   it('is disabled by an interval of 0', () => {
     const limit = new StartLimit();
     const config = parseService('StartLimitInterval=0\nStartLimitBurst=1');
 
-    expect([0, 0, 0].map((time) => limit.take(time, config))).toEqual([true, true, true]);
+    expect([0, 0, 0].map((time) => limit.tryStart(time, config))).toEqual([true, true, true]);
   });
 });
 

@@ -5,29 +5,29 @@ import { join } from 'node:path';
 import { isAlive } from '@corral/kit';
 import { expect, it } from 'vitest';
 import { notifyProblem } from '../../src/processes/notify-socket.js';
-import { nodeRoot, until } from '../node-root.js';
-import type { NodeRoot } from '../node-root.js';
+import { createTestNode, waitUntil } from '../node-root.js';
+import type { TestNode } from '../node-root.js';
 
-function readFileOrEmpty(node: NodeRoot, path: string): string {
+function readFileOrEmpty(node: TestNode, path: string): string {
   const hostPath = join(node.path, path);
   return existsSync(hostPath) ? readFileSync(hostPath, 'utf8') : '';
 }
 
 it("applies limits, priorities, directories and I/O redirection to a service's programs", async () => {
-  await using node = nodeRoot();
-  node.put('etc/input', 'some input\n');
+  await using node = createTestNode();
+  node.writeFile('etc/input', 'some input\n');
   const script =
     'ulimit -n; ulimit -Hn; cat /proc/self/oom_score_adj; nice; ionice; echo $$STATE_DIRECTORY; cat; ' +
     'touch $$RUNTIME_DIRECTORY/here; echo problem >&2';
-  node.unit(
+  node.writeUnit(
     'a.service',
     `[Service]\nType=oneshot\nRemainAfterExit=yes\nLimitNOFILE=100:200\nNice=5\nOOMScoreAdjust=300
 IOSchedulingClass=idle\nStateDirectory=%p/x\nStateDirectoryMode=0700\nRuntimeDirectory=a
 StandardInput=file:/etc/input\nStandardOutput=append:/srv/out\nStandardError=truncate:/srv/errors
 ExecStart=/bin/sh -c "${script}"\n`,
   );
-  node.put('srv/out', 'before\n');
-  node.put('srv/errors', 'before\n');
+  node.writeFile('srv/out', 'before\n');
+  node.writeFile('srv/errors', 'before\n');
 
   expect(await node.supervisor.start('a.service')).toBe('done');
 
@@ -51,13 +51,13 @@ ExecStart=/bin/sh -c "${script}"\n`,
 });
 
 it('keeps all output when stdout and stderr go to the same file', async () => {
-  await using node = nodeRoot();
-  node.unit(
+  await using node = createTestNode();
+  node.writeUnit(
     'a.service',
     `[Service]\nType=oneshot\nStandardOutput=truncate:/srv/out
 ExecStart=/bin/sh -c "echo first; echo second >&2; echo third"\n`,
   );
-  node.put('srv/out', 'before\n');
+  node.writeFile('srv/out', 'before\n');
 
   await node.supervisor.start('a.service');
 
@@ -65,14 +65,14 @@ ExecStart=/bin/sh -c "echo first; echo second >&2; echo third"\n`,
 });
 
 it('stops a daemon that created its own session, along with its children', async () => {
-  await using node = nodeRoot();
-  node.unit(
+  await using node = createTestNode();
+  node.writeUnit(
     'a.service',
     '[Service]\nType=forking\nPIDFile=/run/a.pid\n' +
       `ExecStart=/bin/sh -c "setsid sh -c 'setsid sleep 600 & echo $$$$ >${node.path}/run/a.pid; exec sleep 601' >/dev/null 2>&1 &"\n`,
   );
 
-  node.put('run/here', '');
+  node.writeFile('run/here', '');
 
   expect(await node.supervisor.start('a.service')).toBe('done');
   const pid = node.supervisor.pidOf('a.service')!;
@@ -87,11 +87,11 @@ it('stops a daemon that created its own session, along with its children', async
 it.runIf(notifyProblem === undefined)(
   'receives the notifications that a program sends to NOTIFY_SOCKET',
   async () => {
-    await using node = nodeRoot();
+    await using node = createTestNode();
     const notifyScript =
       'use Socket; socket(my $$s, PF_UNIX, SOCK_DGRAM, 0); ' +
       'send($$s, qq(READY=1\\nSTATUS=all is well), 0, pack_sockaddr_un($$ENV{NOTIFY_SOCKET})); sleep 600';
-    node.unit(
+    node.writeUnit(
       'a.service',
       `[Service]\nType=notify\nExecStart=/usr/bin/perl -e '${notifyScript}'\n`,
     );
@@ -99,7 +99,7 @@ it.runIf(notifyProblem === undefined)(
     expect(await node.supervisor.start('a.service')).toBe('done');
     expect(node.reasonOf('a.service')).toBe('all is well');
     await node.supervisor.stop('a.service');
-    await until(
+    await waitUntil(
       'the socket to be removed',
       () => readdirSync(join(node.path, 'run/systemd')).length === 0,
     );

@@ -1,16 +1,16 @@
 // Readiness and main process detection for each service type, with fake processes.
 import { describe, expect, it } from 'vitest';
-import { serviceNode, settled } from '../node-root.js';
+import { serviceNode, flushPromises } from '../node-root.js';
 
 function nodeWithService(service: string) {
   const node = serviceNode(service);
   const status = async () => (await node.supervisor.manager.states(['a.service']))[0];
   return Object.assign(node, {
     status,
-    async pass(ms: number) {
-      await settled();
+    async advance(ms: number) {
+      await flushPromises();
       await node.clock.advance(ms);
-      await settled();
+      await flushPromises();
     },
   });
 }
@@ -18,8 +18,8 @@ function nodeWithService(service: string) {
 describe('Type=forking', () => {
   it('takes the remaining process as the main one', async () => {
     await using node = nodeWithService('Type=forking\nExecStart=/a\nExecReload=/reload $MAINPID');
-    node.processes.forks('/a', '/daemon');
-    node.processes.ends('/reload', {});
+    node.processes.forkOnStart('/a', '/daemon');
+    node.processes.exitOnStart('/reload', {});
 
     expect(await node.supervisor.start('a.service')).toBe('done');
     const main = node.processes.pidOf('/daemon');
@@ -32,14 +32,14 @@ describe('Type=forking', () => {
 
   it('waits for the PIDFile= that names the main process', async () => {
     await using node = nodeWithService('Type=forking\nPIDFile=%p.pid\nExecStart=/a');
-    node.processes.forks('/a', '/one', '/two');
+    node.processes.forkOnStart('/a', '/one', '/two');
 
     const start = node.supervisor.start('a.service');
-    await node.pass(500);
+    await node.advance(500);
     const stateBefore = node.stateOf('a.service');
     const main = node.processes.pidOf('/two');
-    node.put('run/a.pid', `${main}\n`);
-    await node.pass(500);
+    node.writeFile('run/a.pid', `${main}\n`);
+    await node.advance(500);
 
     expect(stateBefore).toBe('activating');
     expect(await start).toBe('done');
@@ -50,12 +50,12 @@ describe('Type=forking', () => {
     await using node = nodeWithService(
       'Type=forking\nPIDFile=/run/a.pid\nTimeoutStartSec=3\nExecStart=/a',
     );
-    node.processes.forks('/a', '/one');
+    node.processes.forkOnStart('/a', '/one');
     // A process outside the service must not be accepted.
-    node.put('run/a.pid', `${process.pid}\n`);
+    node.writeFile('run/a.pid', `${process.pid}\n`);
 
     const start = node.supervisor.start('a.service');
-    await node.pass(3_000);
+    await node.advance(3_000);
 
     expect(await start).toBe('timeout');
     expect(node.processes.events).toEqual(['start /a', 'start /one', 'SIGTERM /one']);
@@ -63,10 +63,10 @@ describe('Type=forking', () => {
 
   it('fails early if all processes exit before the PIDFile= appears', async () => {
     await using node = nodeWithService('Type=forking\nPIDFile=/run/a.pid\nExecStart=/a');
-    node.processes.ends('/a', {});
+    node.processes.exitOnStart('/a', {});
 
     const start = node.supervisor.start('a.service');
-    await node.pass(1_000);
+    await node.advance(1_000);
 
     expect(await node.status()).toMatchObject({ activeState: 'failed', result: 'protocol' });
     expect(node.reasonOf('a.service')).toBe('it exited without creating PIDFile=/run/a.pid');
@@ -75,14 +75,14 @@ describe('Type=forking', () => {
 
   it('stays active until all processes exit if the main one is unknown', async () => {
     await using node = nodeWithService('Type=forking\nExecStart=/a');
-    node.processes.forks('/a', '/one', '/two');
+    node.processes.forkOnStart('/a', '/one', '/two');
     await node.supervisor.start('a.service');
 
-    node.processes.end('/one', {});
-    await node.pass(1_000);
+    node.processes.exit('/one', {});
+    await node.advance(1_000);
     const stateAfterFirstExit = node.stateOf('a.service');
-    node.processes.end('/two', {});
-    await node.pass(1_000);
+    node.processes.exit('/two', {});
+    await node.advance(1_000);
 
     expect([stateAfterFirstExit, node.stateOf('a.service')]).toEqual(['active', 'failed']);
     expect(node.reasonOf('a.service')).toBe('exited with an unknown status');
@@ -90,11 +90,11 @@ describe('Type=forking', () => {
 
   it('restarts when the main process exits', async () => {
     await using node = nodeWithService('Type=forking\nRestart=on-failure\nExecStart=/a');
-    node.processes.forks('/a', '/one');
+    node.processes.forkOnStart('/a', '/one');
     await node.supervisor.start('a.service');
 
-    node.processes.end('/one', { signal: 'SIGKILL' });
-    await node.pass(1_000);
+    node.processes.exit('/one', { signal: 'SIGKILL' });
+    await node.advance(1_000);
 
     expect(node.processes.events).toEqual(['start /a', 'start /one', 'start /a', 'start /one']);
     expect(node.stateOf('a.service')).toBe('active');
@@ -102,7 +102,7 @@ describe('Type=forking', () => {
 
   it('fails if the start command fails', async () => {
     await using node = nodeWithService('Type=forking\nExecStart=/a');
-    node.processes.ends('/a', { code: 2 });
+    node.processes.exitOnStart('/a', { code: 2 });
 
     expect(await node.supervisor.start('a.service')).toBe('failed');
     expect(node.reasonOf('a.service')).toBe('/a exited with 2');
@@ -114,7 +114,7 @@ describe('services that use sd_notify', () => {
     await using node = nodeWithService('Type=notify\nExecStart=/a');
 
     const start = node.supervisor.start('a.service');
-    await node.pass(1_000);
+    await node.advance(1_000);
     node.processes.notify('/a', 'STATUS=loading');
     const stateBefore = node.stateOf('a.service');
     node.processes.notify('/a', 'READY=1\nSTATUS=serves');
@@ -133,8 +133,8 @@ describe('services that use sd_notify', () => {
     await using node = nodeWithService('Type=notify\nExecStart=/a');
 
     const start = node.supervisor.start('a.service');
-    await node.pass(10);
-    node.processes.end('/a', exit);
+    await node.advance(10);
+    node.processes.exit('/a', exit);
 
     expect(await start).toBe('failed');
     expect((await node.status())?.result).toBe(result);
@@ -143,12 +143,12 @@ describe('services that use sd_notify', () => {
   it('switches to the main process named by MAINPID=', async () => {
     await using node = nodeWithService('NotifyAccess=all\nExecStart=/a');
     await node.supervisor.start('a.service');
-    node.processes.startBeside('/a', '/other');
+    node.processes.spawnChild('/a', '/other');
     const main = node.processes.pidOf('/other');
 
     node.processes.notify('/a', `MAINPID=${main}`);
-    node.processes.end('/a', {});
-    await node.pass(1_000);
+    node.processes.exit('/a', {});
+    await node.advance(1_000);
 
     expect(await node.status()).toMatchObject({ activeState: 'active', mainPid: main });
   });
@@ -159,17 +159,17 @@ describe('services that use sd_notify', () => {
     );
     await node.supervisor.start('a.service');
 
-    await node.pass(4_000);
+    await node.advance(4_000);
     node.processes.notify('/a', 'WATCHDOG=1');
-    await node.pass(4_000);
+    await node.advance(4_000);
     const eventsBefore = [...node.processes.events];
-    await node.pass(1_000);
+    await node.advance(1_000);
 
     expect(node.processes.environmentOf('/a')['WATCHDOG_USEC']).toBe('5000000');
     expect(eventsBefore).toEqual(['start /a']);
     expect(node.processes.events).toEqual(['start /a', 'SIGABRT /a']);
     expect(await node.status()).toMatchObject({ subState: 'auto-restart', result: 'watchdog' });
-    await node.pass(1_000);
+    await node.advance(1_000);
     expect(node.stateOf('a.service')).toBe('active');
   });
 });
@@ -192,7 +192,7 @@ describe('ExecCondition=', () => {
     'maps exit code %i to the job result %s and the state %s',
     async (code, jobResult, state, result) => {
       await using node = nodeWithService('Restart=always\nExecCondition=/ask\nExecStart=/a');
-      node.processes.ends('/ask', { code });
+      node.processes.exitOnStart('/ask', { code });
 
       expect(await node.supervisor.start('a.service')).toBe(jobResult);
       expect(node.processes.events).toEqual(['start /ask']);
@@ -209,12 +209,12 @@ describe('service termination', () => {
     ['Type=oneshot\n', { code: 0 }, ['start /stop', 'start /after']],
   ])('with %j and a spontaneous exit %j, runs %j', async (type, exit, events) => {
     await using node = nodeWithService(`${type}ExecStart=/a\nExecStop=/stop\nExecStopPost=/after`);
-    for (const path of ['/stop', '/after']) node.processes.ends(path, {});
+    for (const path of ['/stop', '/after']) node.processes.exitOnStart(path, {});
     const start = node.supervisor.start('a.service');
-    await node.pass(0);
+    await node.advance(0);
 
-    node.processes.end('/a', exit);
-    await node.pass(0);
+    node.processes.exit('/a', exit);
+    await node.advance(0);
 
     expect(await start).toBe('done');
     expect(node.processes.events).toEqual(['start /a', ...events]);
@@ -227,12 +227,12 @@ describe('service termination', () => {
     [undefined, 'success killed TERM'],
   ] as const)('passes the exit status %j to ExecStopPost=', async (exit, expected) => {
     await using node = nodeWithService('ExecStart=/a\nExecStopPost=/after');
-    node.processes.ends('/after', {});
+    node.processes.exitOnStart('/after', {});
     await node.supervisor.start('a.service');
 
     if (exit === undefined) await node.supervisor.stop('a.service');
-    else node.processes.end('/a', exit);
-    await node.pass(0);
+    else node.processes.exit('/a', exit);
+    await node.advance(0);
 
     const { SERVICE_RESULT, EXIT_CODE, EXIT_STATUS } = node.processes.environmentOf('/after');
     expect([SERVICE_RESULT, EXIT_CODE, EXIT_STATUS].join(' ')).toBe(expected);
@@ -243,9 +243,9 @@ describe('service termination', () => {
       'Type=oneshot\nRestart=on-failure\nRestartPreventExitStatus=SIGTERM\nExecStart=/a',
     );
     const start = node.supervisor.start('a.service');
-    await node.pass(0);
+    await node.advance(0);
 
-    node.processes.end('/a', { signal: 'SIGTERM' });
+    node.processes.exit('/a', { signal: 'SIGTERM' });
 
     expect(await start).toBe('failed');
     expect(node.stateOf('a.service')).toBe('failed');
@@ -255,7 +255,7 @@ describe('service termination', () => {
     await using node = nodeWithService('RuntimeMaxSec=1h\nExecStart=/a');
     await node.supervisor.start('a.service');
 
-    await node.pass(3_600_000);
+    await node.advance(3_600_000);
 
     expect(node.processes.events).toEqual(['start /a', 'SIGTERM /a']);
     expect(await node.status()).toMatchObject({ activeState: 'failed', result: 'timeout' });
@@ -266,11 +266,11 @@ describe('service termination', () => {
     await using node = nodeWithService(
       'SendSIGHUP=yes\nFinalKillSignal=QUIT\nTimeoutStopSec=2\nExecStart=/a',
     );
-    node.processes.ignoresTerm('/a');
+    node.processes.ignoreSigterm('/a');
     await node.supervisor.start('a.service');
 
     const stop = node.supervisor.stop('a.service');
-    await node.pass(2_000);
+    await node.advance(2_000);
     const events = [...node.processes.events];
     await node.supervisor.killAll();
     await stop;
@@ -280,7 +280,7 @@ describe('service termination', () => {
 
   it("signals processes that have left the service's group", async () => {
     await using node = nodeWithService('ExecStart=/a\nExecStartPost=/b');
-    node.processes.forks('/b', '/stray');
+    node.processes.forkOnStart('/b', '/stray');
     await node.supervisor.start('a.service');
 
     await node.supervisor.stop('a.service');

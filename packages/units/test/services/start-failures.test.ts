@@ -1,7 +1,7 @@
 // Failures that end a start before the program runs, and how Restart= treats them.
 // (systemd.service(5), Restart=)
 import { describe, expect, it } from 'vitest';
-import { nodeRoot, serviceNode, settled } from '../node-root.js';
+import { createTestNode, serviceNode, flushPromises } from '../node-root.js';
 
 it('restarts a service until its EnvironmentFile= exists', async () => {
   const lines = 'ExecStart=/a\nEnvironmentFile=/run/late\nRestart=always\nRestartSec=2';
@@ -9,10 +9,10 @@ it('restarts a service until its EnvironmentFile= exists', async () => {
   await node.supervisor.start('a.service');
   await node.clock.advance(2_000);
   const stateBefore = await node.subStateOf('a.service');
-  node.put('run/late', 'A=1\n');
+  node.writeFile('run/late', 'A=1\n');
 
   await node.clock.advance(2_000);
-  await settled();
+  await flushPromises();
 
   expect(stateBefore).toBe('activating auto-restart');
   expect(await node.subStateOf('a.service')).toBe('active running');
@@ -34,7 +34,7 @@ describe('failures before the program runs', () => {
     const policies = ['always', 'on-failure', 'on-abnormal', 'on-abort', 'no'];
     const marks = policies.map(async (policy) => {
       await using node = serviceNode(`${lines}\nRestart=${policy}`);
-      node.put('run/file', '');
+      node.writeFile('run/file', '');
       expect(await node.supervisor.start('a.service')).toBe('failed');
       const [state] = await node.supervisor.manager.states(['a.service']);
       expect(state?.result).toBe(result);
@@ -53,8 +53,8 @@ describe('failures before the program runs', () => {
 });
 
 it("logs systemd's exit code if the StandardInput= file cannot be opened", async () => {
-  await using node = nodeRoot();
-  node.unit('a.service', '[Service]\nExecStart=/bin/true\nStandardInput=file:/none\n');
+  await using node = createTestNode();
+  node.writeUnit('a.service', '[Service]\nExecStart=/bin/true\nStandardInput=file:/none\n');
 
   expect(await node.supervisor.start('a.service')).toBe('failed');
   expect(node.logOf('a.service')).toContain('status=208/STDIN');

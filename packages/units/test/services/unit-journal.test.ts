@@ -1,6 +1,6 @@
 // The supervisor's own messages in a unit's log, which record its starts and exits.
 import { expect, it } from 'vitest';
-import { nodeRoot, serviceNode, settled } from '../node-root.js';
+import { createTestNode, serviceNode, flushPromises } from '../node-root.js';
 
 function nodeWithService(service: string) {
   const node = serviceNode(service);
@@ -10,17 +10,17 @@ function nodeWithService(service: string) {
       .trimEnd()
       .split('\n')
       .map((line) => JSON.parse(line) as Readonly<Record<string, unknown>>);
-  return Object.assign(node, { said: logEntries, words: () => logEntries().map(({ msg }) => msg) });
+  return Object.assign(node, { logEntries, messages: () => logEntries().map(({ msg }) => msg) });
 }
 
 it('logs the start and finish of a silent oneshot, with a timestamp', async () => {
   await using node = nodeWithService('Type=oneshot\nExecStart=/a');
-  node.processes.ends('/a', {});
+  node.processes.exitOnStart('/a', {});
 
   await node.supervisor.start('a.service');
 
-  expect(node.words()).toEqual(['Starting a.service...', 'Finished a.service.']);
-  expect(node.said()[0]).toMatchObject({
+  expect(node.messages()).toEqual(['Starting a.service...', 'Finished a.service.']);
+  expect(node.logEntries()[0]).toMatchObject({
     time: new Date(node.clock.wallTime()).toISOString(),
     level: 'info',
   });
@@ -40,27 +40,27 @@ it.each([
 ] as const)("logs a oneshot's failure by %s", async (_label, exit, kind, expectedStatus) => {
   const option = kind === 'Main' ? '' : 'ExecStartPre=/a\n';
   await using node = nodeWithService(`Type=oneshot\n${option}ExecStart=/a`);
-  node.processes.ends('/a', exit);
+  node.processes.exitOnStart('/a', exit);
 
   await node.supervisor.start('a.service');
 
-  expect(node.words()).toEqual([
+  expect(node.messages()).toEqual([
     'Starting a.service...',
     `a.service: ${kind} process exited, ${expectedStatus}`,
   ]);
-  expect(node.said()[1]).toMatchObject({ level: 'warn' });
+  expect(node.logEntries()[1]).toMatchObject({ level: 'warn' });
 });
 
 it('logs the start, spontaneous exit and stop of a long-running service', async () => {
   await using node = nodeWithService('ExecStart=/a');
 
   await node.supervisor.start('a.service');
-  node.processes.end('/a', {});
-  await settled();
+  node.processes.exit('/a', {});
+  await flushPromises();
   await node.supervisor.start('a.service');
   await node.supervisor.stop('a.service');
 
-  expect(node.words()).toEqual([
+  expect(node.messages()).toEqual([
     'Started a.service.',
     'a.service: Deactivated successfully.',
     'Started a.service.',
@@ -77,21 +77,21 @@ it('logs the result and reason when a service cannot start or times out', async 
   await slowNode.clock.advance(1_000);
   await start;
 
-  expect(missingProgramNode.said()).toMatchObject([
+  expect(missingProgramNode.logEntries()).toMatchObject([
     {
       msg: 'a.service: Main process exited, code=exited, status=203/EXEC',
       reason: expect.stringContaining('/missing/program does not exist on the node') as string,
     },
   ]);
-  expect(slowNode.said()).toMatchObject([
+  expect(slowNode.logEntries()).toMatchObject([
     { msg: 'a.service: Main process exited, code=killed, status=15/TERM' },
     { msg: "a.service: Failed with result 'timeout'.", reason: 'not ready in time' },
   ]);
 });
 
 it("starts a new line after a program's unterminated output", async () => {
-  await using node = nodeRoot();
-  node.unit('a.service', '[Service]\nType=oneshot\nExecStart=/usr/bin/printf half\n');
+  await using node = createTestNode();
+  node.writeUnit('a.service', '[Service]\nType=oneshot\nExecStart=/usr/bin/printf half\n');
 
   await node.supervisor.start('a.service');
 

@@ -13,12 +13,12 @@ import type { FakeNode } from '../node-root.js';
 function nodeWithOneshots(units: Readonly<Record<string, string>>): FakeNode {
   const node = fakeNode();
   for (const [name, text] of Object.entries(units)) {
-    node.unit(
+    node.writeUnit(
       `${name}.service`,
       `[Unit]\n${text}\n[Service]\nType=oneshot\nExecStart=/${name}\n[Install]\nWantedBy=multi-user.target\n`,
     );
   }
-  node.unit('etcd2.service', '[Service]\nType=notify\nExecStart=/own/server\n');
+  node.writeUnit('etcd2.service', '[Service]\nType=notify\nExecStart=/own/server\n');
   return node;
 }
 
@@ -46,7 +46,7 @@ describe('cloud-config commands at boot', () => {
     ] as const) {
       await node.clock.advance(0);
       snapshots.push([...node.processes.events]);
-      node.processes.end(`/${name}`, { code });
+      node.processes.exit(`/${name}`, { code });
     }
     await node.clock.advance(0);
     node.processes.ready('/own/server');
@@ -71,7 +71,7 @@ describe('cloud-config commands at boot', () => {
     node.processes.ready('/own/server');
     await node.clock.advance(0);
     for (const name of ['a', 'b']) {
-      node.processes.end(`/${name}`, {});
+      node.processes.exit(`/${name}`, {});
       await node.clock.advance(0);
     }
     await booted;
@@ -90,7 +90,7 @@ describe('cloud-config commands at boot', () => {
     await node.clock.advance(0);
     const job = node.supervisor.command('start', 'b.service');
     await node.clock.advance(0);
-    for (const name of ['b', 'a']) node.processes.end(`/${name}`, {});
+    for (const name of ['b', 'a']) node.processes.exit(`/${name}`, {});
 
     expect(await job).toBe('done');
     await booted;
@@ -100,7 +100,7 @@ describe('cloud-config commands at boot', () => {
   it('keeps a stopped unit down, and starts a unit that is named twice only once', async () => {
     await using node = nodeWithOneshots({ a: '', b: '' });
     await node.supervisor.enable('a.service', { runtime: false });
-    for (const path of ['/a', '/b']) node.processes.ends(path, {});
+    for (const path of ['/a', '/b']) node.processes.exitOnStart(path, {});
 
     const booted = boot(node, [
       ...startCommands('b', 'etcd2'),
@@ -121,7 +121,7 @@ describe('a boot without options', () => {
     ['does not start etcd otherwise', '10-other.conf', []],
   ])('%s', async (_, dropIn, started) => {
     await using node = nodeWithOneshots({});
-    node.unit(`${etcdUnit}.d/${dropIn}`, '[Service]\n');
+    node.writeUnit(`${etcdUnit}.d/${dropIn}`, '[Service]\n');
 
     const booted = node.supervisor.boot();
     await node.clock.advance(0);
@@ -134,8 +134,8 @@ describe('a boot without options', () => {
 
 it('starts locksmithd at boot if a cloud-config configures it and does not stop it', async () => {
   await using node = nodeWithOneshots({ locksmithd: '' });
-  node.unit('locksmithd.service.d/20-cloudinit.conf', '[Service]\n');
-  node.processes.ends('/locksmithd', {});
+  node.writeUnit('locksmithd.service.d/20-cloudinit.conf', '[Service]\n');
+  node.processes.exitOnStart('/locksmithd', {});
 
   await node.supervisor.boot([{ command: 'stop', unit: 'locksmithd.service' }]);
   expect(node.processes.events).toEqual([]);
@@ -154,7 +154,7 @@ describe('a hanging job', () => {
     await node.clock.advance(1);
     node.processes.ready('/own/server');
     await node.clock.advance(0);
-    node.processes.end('/later', {});
+    node.processes.exit('/later', {});
     await node.clock.advance(10_000);
     await booted;
 
@@ -187,7 +187,7 @@ describe('a hanging job', () => {
     const second = node.supervisor.start('later.service');
     await node.clock.advance(0);
     await node.supervisor.stop('hangs.service');
-    node.processes.end('/later', {});
+    node.processes.exit('/later', {});
 
     expect([await first, await second]).toEqual(['canceled', 'done']);
   });
@@ -200,9 +200,9 @@ describe('the job queue', () => {
     const jobs = ['a', 'c', 'b'].map((name) => node.supervisor.start(`${name}.service`));
     await node.clock.advance(0);
     const eventsBefore = [...node.processes.events];
-    for (const name of ['a', 'c']) node.processes.end(`/${name}`, {});
+    for (const name of ['a', 'c']) node.processes.exit(`/${name}`, {});
     await node.clock.advance(0);
-    node.processes.end('/b', {});
+    node.processes.exit('/b', {});
 
     expect(await Promise.all(jobs)).toEqual(['done', 'done', 'done']);
     expect(eventsBefore).toEqual(['start /a', 'start /c']);
@@ -214,18 +214,18 @@ describe('the job queue', () => {
 
     const jobs = ['a', 'b'].map((name) => node.supervisor.start(`${name}.service`));
     await node.clock.advance(0);
-    node.put('made', '');
-    node.processes.end('/a', {});
+    node.writeFile('made', '');
+    node.processes.exit('/a', {});
     await node.clock.advance(0);
-    node.processes.end('/b', {});
+    node.processes.exit('/b', {});
 
     expect(await Promise.all(jobs)).toEqual(['done', 'done']);
   });
 
   it('expands specifiers in dependency names', async () => {
     await using node = nodeWithOneshots({});
-    node.unit('web@.service', '[Service]\nExecStart=/web\n');
-    node.unit(
+    node.writeUnit('web@.service', '[Service]\nExecStart=/web\n');
+    node.writeUnit(
       'side@.service',
       '[Unit]\nBindsTo=web@%i.service\nAfter=web@%i.service\n[Service]\nExecStart=/side\n',
     );
@@ -244,8 +244,8 @@ describe('the job queue', () => {
 
 it('forgets units of the previous boot whose files are gone', async () => {
   await using node = nodeWithOneshots({ kept: '' });
-  for (const name of ['gone', 'kept']) node.processes.ends(`/${name}`, {});
-  node.put('run/fleet/units/gone.service', '[Service]\nType=oneshot\nExecStart=/gone\n');
+  for (const name of ['gone', 'kept']) node.processes.exitOnStart(`/${name}`, {});
+  node.writeFile('run/fleet/units/gone.service', '[Service]\nType=oneshot\nExecStart=/gone\n');
   await node.supervisor.start('gone.service');
   await node.supervisor.killAll();
   rmSync(join(node.path, 'run'), { recursive: true });

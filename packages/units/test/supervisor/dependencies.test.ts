@@ -1,12 +1,12 @@
 // Ordering and dependencies between units, with fake processes.
 import { describe, expect, it } from 'vitest';
-import { fakeNode, settled } from '../node-root.js';
+import { fakeNode, flushPromises } from '../node-root.js';
 import type { FakeNode } from '../node-root.js';
 
 function nodeWithServices(units: Readonly<Record<string, string>>): FakeNode {
   const node = fakeNode();
   for (const [name, text] of Object.entries(units)) {
-    node.unit(`${name}.service`, `[Unit]\n${text}\n[Service]\nExecStart=/${name}\n`);
+    node.writeUnit(`${name}.service`, `[Unit]\n${text}\n[Service]\nExecStart=/${name}\n`);
   }
   return node;
 }
@@ -49,9 +49,9 @@ describe('starting a unit', () => {
     ['Requires=broken.service', 'dependency', 'it needs broken.service, which failed: '],
   ])('fails if a required unit is missing or fails: %j', async (text, result, reason) => {
     await using node = nodeWithServices({ a: text });
-    node.unit('bad.service', '[Service]\nExecStartPre=/fails\nExecStart=/x\n');
-    node.unit('broken.service', '[Service]\nExecStart=x\n');
-    node.processes.ends('/fails', { code: 1 });
+    node.writeUnit('bad.service', '[Service]\nExecStartPre=/fails\nExecStart=/x\n');
+    node.writeUnit('broken.service', '[Service]\nExecStart=x\n');
+    node.processes.exitOnStart('/fails', { code: 1 });
 
     expect(await node.supervisor.start('a.service')).toBe(result);
     expect(node.stateOf('a.service')).toBe('failed');
@@ -103,8 +103,8 @@ describe('stopping units', () => {
     await using node = nodeWithServices({ a: '', b: 'BindsTo=a.service', c: 'Requires=a.service' });
     for (const name of ['a', 'b', 'c']) await node.supervisor.start(`${name}.service`);
 
-    node.processes.end('/a', { code: 1 });
-    await settled();
+    node.processes.exit('/a', { code: 1 });
+    await flushPromises();
 
     expect(['a', 'b', 'c'].map((name) => node.stateOf(`${name}.service`))).toEqual([
       'failed',
@@ -177,15 +177,15 @@ describe('conflicts and automatic starts', () => {
     await using node = nodeWithServices({ a: 'OnFailure=b.service', b: '' });
     await node.supervisor.start('a.service');
 
-    node.processes.end('/a', { code: 1 });
-    await settled();
+    node.processes.exit('/a', { code: 1 });
+    await flushPromises();
 
     expect(node.processes.events).toEqual(['start /a', 'start /b']);
   });
 
   it('boots the units wanted by multi-user.target or by the caller', async () => {
     await using node = nodeWithServices({ a: '', b: '', c: '' });
-    node.unit('a.service.d/x.conf', '[Install]\nWantedBy=multi-user.target\n');
+    node.writeUnit('a.service.d/x.conf', '[Install]\nWantedBy=multi-user.target\n');
     await node.supervisor.enable('a.service', { runtime: true });
 
     await node.supervisor.boot([], { wanted: ['c.service'] });
@@ -221,8 +221,8 @@ describe('systemctl commands', () => {
     ['reload-or-try-restart', ['start /reload']],
   ])('handles %s on an active unit', async (command, events) => {
     await using node = nodeWithServices({ a: '' });
-    node.unit('a.service.d/1.conf', '[Service]\nExecReload=/reload\n');
-    node.processes.ends('/reload', {});
+    node.writeUnit('a.service.d/1.conf', '[Service]\nExecReload=/reload\n');
+    node.processes.exitOnStart('/reload', {});
     await node.supervisor.start('a.service');
 
     expect(await node.supervisor.command(command, 'a.service')).toBe('done');

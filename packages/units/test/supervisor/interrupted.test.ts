@@ -5,13 +5,13 @@ import { serviceNode } from '../node-root.js';
 describe('stopping a service', () => {
   it('sends KillSignal= to processes that appear during the stop', async () => {
     await using node = serviceNode('ExecStart=/a');
-    node.processes.ignoresTerm('/a');
+    node.processes.ignoreSigterm('/a');
     await node.supervisor.start('a.service');
     const stop = node.supervisor.stop('a.service');
     await node.clock.advance(0);
 
-    node.processes.startBeside('/a', '/late');
-    node.processes.end('/a', {});
+    node.processes.spawnChild('/a', '/late');
+    node.processes.exit('/a', {});
     await node.clock.advance(100);
 
     expect(node.processes.events.at(-1)).toBe('SIGTERM /late');
@@ -37,7 +37,7 @@ describe('stopping a service', () => {
 
   it('does not trigger the watchdog', async () => {
     await using node = serviceNode('WatchdogSec=1\nTimeoutStopSec=5\nExecStart=/a');
-    node.processes.ignoresTerm('/a');
+    node.processes.ignoreSigterm('/a');
     await node.supervisor.start('a.service');
 
     const stop = node.supervisor.stop('a.service');
@@ -50,7 +50,7 @@ describe('stopping a service', () => {
 
   it('closes a notify socket that is still being opened, and runs ExecStopPost=', async () => {
     await using node = serviceNode('Type=notify\nExecStart=/a\nExecStopPost=/after');
-    node.processes.ends('/after', {});
+    node.processes.exitOnStart('/after', {});
     const { clock, processes } = node;
     const listen = processes.listen.bind(processes);
     processes.listen = async (path, onNotification) => {
@@ -76,12 +76,12 @@ describe('killAll', () => {
     ['ExecStopPost=/one', 'end'],
   ])("starts no further command of %j after the service's %s", async (lines, phase) => {
     await using node = serviceNode(`ExecStart=/a\n${lines}`);
-    node.processes.ignoresTerm('/a');
-    node.processes.ignoresTerm('/child');
+    node.processes.ignoreSigterm('/a');
+    node.processes.ignoreSigterm('/child');
     await node.supervisor.start('a.service');
-    node.processes.startBeside('/a', '/child');
+    node.processes.spawnChild('/a', '/child');
     if (phase === 'stop') void node.supervisor.stop('a.service');
-    else node.processes.end('/a', {});
+    else node.processes.exit('/a', {});
     await node.clock.advance(0);
     const startsBefore = node.processes.events.filter((event) => event.startsWith('start'));
 
@@ -97,11 +97,11 @@ describe('killAll', () => {
 
 it('sends KillSignal= when a start times out, and runs no further command', async () => {
   await using node = serviceNode('TimeoutStartSec=5\nExecStartPre=/slow\nExecStart=/a');
-  node.processes.ignoresTerm('/slow');
+  node.processes.ignoreSigterm('/slow');
   const start = node.supervisor.start('a.service');
   await node.clock.advance(5_000);
 
-  node.processes.end('/slow', { code: 0 });
+  node.processes.exit('/slow', { code: 0 });
   await node.clock.advance(100);
 
   expect(await start).toBe('timeout');
@@ -111,7 +111,7 @@ it('sends KillSignal= when a start times out, and runs no further command', asyn
 it("pauses processes that have left the service's group", async () => {
   await using node = serviceNode('ExecStart=/a');
   await node.supervisor.start('a.service');
-  node.processes.startBeside('/a', '/stray');
+  node.processes.spawnChild('/a', '/stray');
 
   node.supervisor.signalAll('SIGSTOP');
 
@@ -123,9 +123,9 @@ it.each([
   ['Restart=always\nRestartSec=1', { code: 1 }, 'activating auto-restart'],
 ])('suspends the timer of %j while the node is paused', async (lines, exit, state) => {
   await using node = serviceNode(`ExecStart=/a\n${lines}`);
-  node.processes.ignoresTerm('/a');
+  node.processes.ignoreSigterm('/a');
   await node.supervisor.start('a.service');
-  if (exit.code > 0) node.processes.end('/a', exit);
+  if (exit.code > 0) node.processes.exit('/a', exit);
   await node.clock.advance(900);
 
   node.supervisor.signalAll('SIGSTOP');
@@ -155,7 +155,7 @@ it('fails a reload that exceeds TimeoutStartSec=, and keeps the service running'
 
 it('logs how a stop command failed', async () => {
   await using node = serviceNode('ExecStart=/a\nExecStop=/stop\nExecStopPost=/missing');
-  node.processes.ends('/stop', { code: 3 });
+  node.processes.exitOnStart('/stop', { code: 3 });
   await node.supervisor.start('a.service');
 
   await node.supervisor.stop('a.service');

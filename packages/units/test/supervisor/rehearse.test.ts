@@ -1,7 +1,7 @@
 // A dry run of a boot must predict what the supervisor then does.
 import { expect, it } from 'vitest';
-import { rehearseBoot } from '../../src/supervisor/rehearse.js';
-import { fakeNode, plainMapping } from '../node-root.js';
+import { dryRunBoot } from '../../src/supervisor/rehearse.js';
+import { fakeNode, identityMapping } from '../node-root.js';
 
 const serviceSection = '[Service]\nExecStart=/main\n';
 const units: Readonly<Record<string, string>> = {
@@ -31,9 +31,9 @@ it('predicts every way in which a unit starts, is skipped or fails', async () =>
     command: 'start',
     unit,
   }));
-  node.unit('masked.service', '');
+  node.writeUnit('masked.service', '');
 
-  const predicted = rehearseBoot({ root: node.path, mapping: plainMapping }, commands);
+  const predicted = dryRunBoot({ root: node.path, mapping: identityMapping }, commands);
   const booted = node.supervisor.boot(commands);
   for (let i = 0; i < 20; i += 1) await node.clock.advance(0);
   await booted;

@@ -1,13 +1,13 @@
 // Relations between units beyond ordering and requirements, with fake processes.
 import { describe, expect, it } from 'vitest';
-import { fakeNode, settled } from '../node-root.js';
+import { fakeNode, flushPromises } from '../node-root.js';
 
 function nodeWithServices(units: Readonly<Record<string, string>>) {
   const node = fakeNode();
   for (const [name, text] of Object.entries(units)) {
     const service = `[Service]\nExecStart=/${name}\nExecReload=/reload-${name}\n`;
-    node.unit(`${name}.service`, `[Unit]\n${text}\n${service}`);
-    node.processes.ends(`/reload-${name}`, {});
+    node.writeUnit(`${name}.service`, `[Unit]\n${text}\n${service}`);
+    node.processes.exitOnStart(`/reload-${name}`, {});
   }
   const startAll = async () => {
     for (const name of Object.keys(units)) await node.supervisor.start(`${name}.service`);
@@ -48,10 +48,10 @@ describe('stop propagation', () => {
     await node.startAll();
 
     await node.supervisor.stop('b.service');
-    await settled();
+    await flushPromises();
     const stateBefore = node.stateOf('a.service');
     await node.supervisor.stop('c.service');
-    await settled();
+    await flushPromises();
 
     expect([stateBefore, node.stateOf('a.service')]).toEqual(['active', 'inactive']);
   });
@@ -76,8 +76,8 @@ it('starts the OnSuccess= unit after a clean exit', async () => {
   });
   await node.supervisor.start('a.service');
 
-  node.processes.end('/a', {});
-  await settled();
+  node.processes.exit('/a', {});
+  await flushPromises();
 
   expect(node.processes.events).toEqual(['start /a', 'start /b']);
 });
@@ -99,7 +99,7 @@ it('allows only dependencies to start or stop a unit with RefuseManualStart= and
 
 it('resolves an Alias= name in commands, dependencies and status queries', async () => {
   await using node = nodeWithServices({ a: '', b: 'Requires=other.service\nAfter=other.service' });
-  node.unit('a.service.d/1.conf', '[Install]\nAlias=other.service\n');
+  node.writeUnit('a.service.d/1.conf', '[Install]\nAlias=other.service\n');
   await node.supervisor.enable('a.service', { runtime: false });
 
   await node.supervisor.start('other.service');

@@ -1,20 +1,20 @@
 // The supervisor's implementation of `UnitManager`.
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { managerRules } from '@corral/units/testing';
+import { managerContractTests } from '@corral/units/testing';
 import { describe, expect, it } from 'vitest';
-import { fakeNode, nodeRoot, serviceNode } from '../node-root.js';
+import { fakeNode, createTestNode, serviceNode } from '../node-root.js';
 
 describe("the supervisor's unit manager", () => {
-  it.each(managerRules)('$name', async ({ check }) => {
-    await using node = nodeRoot();
+  it.each(managerContractTests)('$name', async ({ check }) => {
+    await using node = createTestNode();
 
     await check(node.supervisor.manager);
   });
 
   it('lists all units even if some have an invalid name', async () => {
     await using node = serviceNode('ExecStart=/a');
-    node.put('etc/systemd/system/multi-user.target.wants/README', '');
+    node.writeFile('etc/systemd/system/multi-user.target.wants/README', '');
     const { manager } = node.supervisor;
 
     await node.supervisor.boot([
@@ -33,13 +33,13 @@ describe("the supervisor's unit manager", () => {
   it("reports every phase of a service's lifecycle with systemd's state names", async () => {
     await using node = fakeNode();
     const states: string[] = [];
-    node.unit(
+    node.writeUnit(
       'a.service',
       '[Service]\nExecStartPre=/pre\nExecStart=/main\nExecStartPost=/post\nExecReload=/reload\n' +
         'ExecStop=/stop\nRestart=on-failure\nTimeoutStopSec=5\n',
     );
-    for (const path of ['/pre', '/post', '/reload', '/stop']) node.processes.ends(path, {});
-    node.processes.ignoresTerm('/main');
+    for (const path of ['/pre', '/post', '/reload', '/stop']) node.processes.exitOnStart(path, {});
+    node.processes.ignoreSigterm('/main');
     const { manager } = node.supervisor;
     const unsubscribe = manager.onChange((unit) =>
       states.push(`${unit.activeState}/${unit.subState}`),
@@ -47,7 +47,7 @@ describe("the supervisor's unit manager", () => {
 
     await node.supervisor.start('a.service');
     await manager.command('reload', 'a.service');
-    node.processes.end('/main', { code: 1 });
+    node.processes.exit('/main', { code: 1 });
     await node.clock.advance(100);
     await manager.stop('a.service');
     await node.clock.advance(5_000);
@@ -82,11 +82,11 @@ describe("the supervisor's unit manager", () => {
 
   it("reports a failed unit's result, time and reason until reset-failed", async () => {
     await using node = fakeNode();
-    node.unit('a.service', '[Unit]\nDescription=Unit %n\n[Service]\nExecStart=/main\n');
+    node.writeUnit('a.service', '[Unit]\nDescription=Unit %n\n[Service]\nExecStart=/main\n');
     await node.supervisor.start('a.service');
     await node.clock.advance(7_000);
 
-    node.processes.end('/main', { code: 3 });
+    node.processes.exit('/main', { code: 3 });
     await node.clock.advance(1_000);
 
     expect(await node.supervisor.manager.states()).toEqual([
@@ -124,7 +124,7 @@ describe("the supervisor's unit manager", () => {
     ],
   ])('rejects a start of %s %j, whose load state is %s', async (name, text, loadState, message) => {
     await using node = fakeNode();
-    if (text !== undefined) node.unit(name, text);
+    if (text !== undefined) node.writeUnit(name, text);
     const { manager } = node.supervisor;
 
     await expect(manager.start(name)).rejects.toMatchObject({
@@ -137,7 +137,7 @@ describe("the supervisor's unit manager", () => {
 
   it('leaves a unit with an unmet condition inactive without an error, as systemd does', async () => {
     await using node = fakeNode();
-    node.unit('a.service', '[Unit]\nConditionPathExists=/none\n[Service]\nExecStart=/a\n');
+    node.writeUnit('a.service', '[Unit]\nConditionPathExists=/none\n[Service]\nExecStart=/a\n');
     const { manager } = node.supervisor;
 
     await manager.start('a.service');

@@ -1,14 +1,14 @@
 // The supervisor, with fake processes and a manual clock.
 import { describe, expect, it } from 'vitest';
-import { fakeNode, serviceNode, settled } from '../node-root.js';
+import { fakeNode, serviceNode, flushPromises } from '../node-root.js';
 
 describe('starting a service', () => {
   it('runs ExecStartPre, ExecStart and ExecStartPost in order', async () => {
     await using node = serviceNode(
       'ExecStartPre=/pre 1\nExecStartPre=-/bad\nExecStart=/main %p ${V}\nExecStartPost=/post $MAINPID\nEnvironment=V=v',
     );
-    for (const path of ['/pre', '/post']) node.processes.ends(path, {});
-    node.processes.ends('/bad', { code: 1 });
+    for (const path of ['/pre', '/post']) node.processes.exitOnStart(path, {});
+    node.processes.exitOnStart('/bad', { code: 1 });
 
     const result = await node.supervisor.start('a.service');
 
@@ -25,11 +25,11 @@ describe('starting a service', () => {
 
   it('runs only ExecStopPost after ExecStartPre fails', async () => {
     await using node = serviceNode('ExecStartPre=/pre\nExecStart=/main\nExecStopPost=/after');
-    node.processes.ends('/pre', { code: 3 });
-    node.processes.ends('/after', {});
+    node.processes.exitOnStart('/pre', { code: 3 });
+    node.processes.exitOnStart('/after', {});
 
     const result = await node.supervisor.start('a.service');
-    await settled();
+    await flushPromises();
 
     expect(result).toBe('failed');
     expect(node.processes.events).toEqual(['start /pre', 'start /after']);
@@ -55,7 +55,7 @@ describe('starting a service', () => {
     await using node = serviceNode('Type=notify\nExecStart=/own/server');
 
     const start = node.supervisor.start('a.service');
-    await settled();
+    await flushPromises();
     const stateBefore = node.stateOf('a.service');
     node.processes.ready('/own/server');
 
@@ -75,11 +75,11 @@ describe('starting a service', () => {
 
   it('runs all commands of a oneshot, which stays active only with RemainAfterExit=', async () => {
     await using node = serviceNode('Type=oneshot\nExecStart=/one ; /two\nExecStart=/three');
-    node.unit(
+    node.writeUnit(
       'b.service',
       '[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/one\nExecStop=/stop\n',
     );
-    for (const path of ['/one', '/two', '/three', '/stop']) node.processes.ends(path, {});
+    for (const path of ['/one', '/two', '/three', '/stop']) node.processes.exitOnStart(path, {});
 
     await node.supervisor.start('a.service');
     await node.supervisor.start('b.service');
@@ -135,13 +135,13 @@ describe('a service that exits', () => {
     await using node = serviceNode('ExecStart=/main\nRestart=on-failure\nRestartSec=2');
     await node.supervisor.start('a.service');
 
-    node.processes.end('/main', { code: 1 });
-    await settled();
+    node.processes.exit('/main', { code: 1 });
+    await flushPromises();
     const [reason, detail] = [node.reasonOf('a.service'), node.detailOf('a.service')];
     await node.clock.advance(1_999);
     const eventCountBefore = node.processes.events.length;
     await node.clock.advance(1);
-    await settled();
+    await flushPromises();
 
     expect([reason, detail]).toEqual(['exited with 1; restarts in 2000 ms', 'restarting']);
     expect([eventCountBefore, node.processes.events.length]).toEqual([1, 2]);
@@ -150,14 +150,14 @@ describe('a service that exits', () => {
 
   it('hits the start limit after repeated exits, which also blocks a manual start', async () => {
     await using node = serviceNode('ExecStart=/main\nRestart=always');
-    node.processes.ends('/main', { code: 3 });
+    node.processes.exitOnStart('/main', { code: 3 });
 
     await node.supervisor.start('a.service');
     await node.clock.advance(5_000);
     const reason = node.reasonOf('a.service');
     const manualResult = await node.supervisor.start('a.service');
     await node.clock.advance(10_000);
-    node.processes.ends('/main', { signal: 'SIGTERM' });
+    node.processes.exitOnStart('/main', { signal: 'SIGTERM' });
 
     expect(node.processes.events).toHaveLength(5);
     expect(reason).toBe('exited with 3; started too often (start limit hit)');
@@ -167,7 +167,7 @@ describe('a service that exits', () => {
 
   it('can start again after reset-failed clears the start limit', async () => {
     await using node = serviceNode('ExecStart=/main\nRestart=always');
-    node.processes.ends('/main', { code: 3 });
+    node.processes.exitOnStart('/main', { code: 3 });
     await node.supervisor.start('a.service');
     await node.clock.advance(5_000);
 
@@ -200,8 +200,8 @@ describe('a service that exits', () => {
     await using node = serviceNode(`ExecStart=/main\n${extraOption}`);
     await node.supervisor.start('a.service');
 
-    node.processes.end('/main', exit);
-    await settled();
+    node.processes.exit('/main', exit);
+    await flushPromises();
 
     expect(node.stateOf('a.service')).toBe(state);
   });
@@ -212,8 +212,8 @@ describe('stopping a service', () => {
     await using node = serviceNode(
       'ExecStart=/main\nExecStop=/stop\nExecStopPost=/after\nKillSignal=SIGINT\nTimeoutStopSec=5',
     );
-    for (const path of ['/stop', '/after']) node.processes.ends(path, {});
-    node.processes.ignoresTerm('/main');
+    for (const path of ['/stop', '/after']) node.processes.exitOnStart(path, {});
+    node.processes.ignoreSigterm('/main');
     await node.supervisor.start('a.service');
 
     const stop = node.supervisor.stop('a.service');
@@ -232,7 +232,7 @@ describe('stopping a service', () => {
     await using node = serviceNode('ExecStartPre=/hangs\nExecStart=/main\nRestart=always');
 
     const start = node.supervisor.start('a.service');
-    await settled();
+    await flushPromises();
     await node.supervisor.stop('a.service');
     await node.clock.advance(60_000);
 
@@ -243,7 +243,7 @@ describe('stopping a service', () => {
 
   it('makes a new start wait until the stop has finished', async () => {
     await using node = serviceNode('ExecStart=/main\nTimeoutStopSec=5');
-    node.processes.ignoresTerm('/main');
+    node.processes.ignoreSigterm('/main');
     await node.supervisor.start('a.service');
 
     const stop = node.supervisor.stop('a.service');
@@ -262,8 +262,8 @@ describe('stopping a service', () => {
   it('cancels a scheduled restart', async () => {
     await using node = serviceNode('ExecStart=/main\nRestart=always');
     await node.supervisor.start('a.service');
-    node.processes.end('/main', { code: 1 });
-    await settled();
+    node.processes.exit('/main', { code: 1 });
+    await flushPromises();
 
     await node.supervisor.stop('a.service');
     await node.clock.advance(60_000);
@@ -273,8 +273,8 @@ describe('stopping a service', () => {
 
   it('gives each unit its own timeout in stopAll, and returns those that had to be killed', async () => {
     await using node = serviceNode('ExecStart=/main\nTimeoutStopSec=200');
-    node.put('etc/systemd/system/b.service', '[Service]\nExecStart=/other\nKillMode=mixed\n');
-    node.processes.ignoresTerm('/main');
+    node.writeFile('etc/systemd/system/b.service', '[Service]\nExecStart=/other\nKillMode=mixed\n');
+    node.processes.ignoreSigterm('/main');
     await node.supervisor.start('a.service');
     await node.supervisor.start('b.service');
 
@@ -340,8 +340,8 @@ describe('units that cannot run on a process node', () => {
     ],
   ])('skips %s %j with the reason', async (name, text, reason) => {
     await using node = fakeNode();
-    node.put('etc/here', '');
-    if (text !== undefined) node.unit(name, text);
+    node.writeFile('etc/here', '');
+    if (text !== undefined) node.writeUnit(name, text);
 
     expect(await node.supervisor.start(name)).toBe('skipped');
     expect(node.reasonOf(name)).toContain(reason);
@@ -351,7 +351,7 @@ describe('units that cannot run on a process node', () => {
 
   it('fails a unit with an unmet assertion instead of skipping it', async () => {
     await using node = fakeNode();
-    node.unit('a.service', '[Unit]\nAssertPathExists=/x\n[Service]\nExecStart=/a\n');
+    node.writeUnit('a.service', '[Unit]\nAssertPathExists=/x\n[Service]\nExecStart=/a\n');
 
     expect(await node.supervisor.start('a.service')).toBe('failed');
   });

@@ -10,8 +10,8 @@ const fixturesDir = join(import.meta.dirname, 'files');
 function nodeWithFixtureUnits() {
   const node = fakeNode();
   for (const name of readdirSync(fixturesDir))
-    node.unit(name, readFileSync(join(fixturesDir, name), 'utf8'));
-  node.put('etc/environment', 'COREOS_PUBLIC_IPV4=10.0.0.1\nPORT=80\n');
+    node.writeUnit(name, readFileSync(join(fixturesDir, name), 'utf8'));
+  node.writeFile('etc/environment', 'COREOS_PUBLIC_IPV4=10.0.0.1\nPORT=80\n');
   return node;
 }
 
@@ -23,10 +23,11 @@ it('runs a containerized web server with its sidekick, and stops them together',
   node.processes.start = (request) => {
     const started = start(request);
     // Every command of the fake exits immediately, except the one that runs the image.
-    if (shortLivedCommands.includes(request.words.join(' '))) node.processes.endLast({ code: 0 });
+    if (shortLivedCommands.includes(request.words.join(' ')))
+      node.processes.exitLatest({ code: 0 });
     return started;
   };
-  node.processes.ends('/usr/bin/etcdctl', {});
+  node.processes.exitOnStart('/usr/bin/etcdctl', {});
 
   expect(await node.supervisor.start('web-discovery@1.service')).toBe('done');
   const script = node.processes.events.at(-1);
@@ -50,7 +51,7 @@ it('runs a containerized web server with its sidekick, and stops them together',
 
 it('starts a service after the oneshot that prepares it, and splits its options into arguments', async () => {
   await using node = nodeWithFixtureUnits();
-  for (const path of ['/bin/install', '/bin/rm', '/bin/kill']) node.processes.ends(path, {});
+  for (const path of ['/bin/install', '/bin/rm', '/bin/kill']) node.processes.exitOnStart(path, {});
 
   expect(await node.supervisor.start('watch.service')).toBe('done');
   const main = node.processes.pidOf('/bin/etcdctl');

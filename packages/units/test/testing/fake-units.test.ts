@@ -1,8 +1,8 @@
-import { FakeUnits, managerRules } from '@corral/units/testing';
+import { FakeUnits, managerContractTests } from '@corral/units/testing';
 import { describe, expect, it } from 'vitest';
 
 describe('FakeUnits', () => {
-  it.each(managerRules)('$name', ({ check }) => check(new FakeUnits()));
+  it.each(managerContractTests)('$name', ({ check }) => check(new FakeUnits()));
 
   it('lets a test fail a unit, and keeps the text from the last reload', async () => {
     const units = new FakeUnits();

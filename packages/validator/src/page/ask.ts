@@ -1,10 +1,10 @@
 // The page's only request, which sends the text to the server for checking.
-import type { CheckAnswer } from '../answer.js';
-import { textBytesMax, tooLong } from '../limits.js';
+import type { CheckResponse } from '../answer.js';
+import { textBytesMax, tooLargeMessage } from '../limits.js';
 
 /** Rejects with a message for the user, or with the signal's reason if it is aborted. */
-export async function askServer(text: string, signal: AbortSignal): Promise<CheckAnswer> {
-  if (new Blob([text]).size > textBytesMax) throw new Error(tooLong);
+export async function requestCheck(text: string, signal: AbortSignal): Promise<CheckResponse> {
+  if (new Blob([text]).size > textBytesMax) throw new Error(tooLargeMessage);
   let response: Response;
   try {
     const headers = { 'content-type': 'text/plain; charset=utf-8' };
@@ -15,7 +15,7 @@ export async function askServer(text: string, signal: AbortSignal): Promise<Chec
       cause: error,
     });
   }
-  if (response.ok) return (await response.json()) as CheckAnswer;
+  if (response.ok) return (await response.json()) as CheckResponse;
   const { message } = (await response.json()) as { readonly message: string };
   throw new Error(message);
 }

@@ -1,12 +1,12 @@
 // Renders the highlighted text, with one element per line. Unchanged lines are not redrawn, so
 // typing in a long text only redraws one line.
-import { piecesOf } from './pieces.js';
+import { splitIntoSegments } from './pieces.js';
 import type { Mark } from './pieces.js';
 
 /** In ascending order of severity. */
 const severities = ['info', 'warning', 'error'] as const;
 
-export class DrawnText {
+export class HighlightLayer {
   readonly #element: HTMLElement;
   #lines: readonly string[] = [];
   /** The marks by line index. Lines without marks have no entry. */
@@ -69,7 +69,7 @@ function drawLine(line: string, marks: readonly Mark[]): HTMLElement {
   const element = document.createElement('div');
   const worst = severities.findLast((severity) => marks.some(({ name }) => name === severity));
   if (worst !== undefined) element.dataset['severity'] = worst;
-  for (const { text, names: classNames } of piecesOf(line, marks)) {
+  for (const { text, classNames } of splitIntoSegments(line, marks)) {
     const span = document.createElement('span');
     span.className = classNames.join(' ');
     span.textContent = text;

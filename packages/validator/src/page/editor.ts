@@ -2,11 +2,11 @@
 // undo, input methods, screen reader and mobile support, and a Tab key that moves the focus. An
 // editor library would reimplement all that, add a few hundred kilobytes, and risk conflicts with
 // the page's styles.
-import type { AnswerFinding } from '../answer.js';
-import { DrawnText } from './drawn-text.js';
-import { markOf } from './pieces.js';
+import type { ResponseFinding } from '../answer.js';
+import { HighlightLayer } from './drawn-text.js';
+import { toMark } from './pieces.js';
 import type { Mark } from './pieces.js';
-import { indentAfter, indented, outdented } from './typing.js';
+import { indentAfter, indentLines, outdentLines } from './typing.js';
 
 export type TextLocation = {
   readonly line: number;
@@ -29,13 +29,13 @@ type UndoEntry = { readonly before: string; readonly after: string };
 
 export class Editor {
   readonly #textArea: HTMLTextAreaElement;
-  readonly #highlights: DrawnText;
+  readonly #highlights: HighlightLayer;
   /** Large edits bypass `execCommand`, so the browser cannot undo them. They are undone from this stack. */
   readonly #undoStack: UndoEntry[] = [];
 
   constructor(textArea: HTMLTextAreaElement, highlightElement: HTMLElement, onChange: () => void) {
     this.#textArea = textArea;
-    this.#highlights = new DrawnText(highlightElement);
+    this.#highlights = new HighlightLayer(highlightElement);
     textArea.addEventListener('input', () => {
       this.#highlights.setText(textArea.value);
       onChange();
@@ -57,7 +57,7 @@ export class Editor {
     textArea.addEventListener('keydown', (event) => {
       if (!(event.ctrlKey || event.metaKey) || (event.key !== ']' && event.key !== '[')) return;
       event.preventDefault();
-      this.#transformSelectedLines(event.key === ']' ? indented : outdented);
+      this.#transformSelectedLines(event.key === ']' ? indentLines : outdentLines);
     });
   }
 
@@ -74,11 +74,11 @@ export class Editor {
     this.#highlights.reveal(0);
   }
 
-  mark(findings: readonly AnswerFinding[]): void {
+  mark(findings: readonly ResponseFinding[]): void {
     const marks = new Map<number, Mark[]>();
     for (const finding of findings) {
       const index = Math.max(0, finding.line - 1);
-      marks.set(index, [...(marks.get(index) ?? []), markOf(finding)]);
+      marks.set(index, [...(marks.get(index) ?? []), toMark(finding)]);
     }
     this.#highlights.setMarks(marks);
   }

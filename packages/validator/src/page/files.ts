@@ -1,9 +1,9 @@
 // Reads files that the user drops on the page or picks in the file dialog.
-import { textBytesMax, tooLong } from '../limits.js';
+import { textBytesMax, tooLargeMessage } from '../limits.js';
 
 /** Rejects with a message for the user. */
 export async function readTextFile(file: File): Promise<string> {
-  if (file.size > textBytesMax) throw new Error(`${file.name}: ${tooLong}`);
+  if (file.size > textBytesMax) throw new Error(`${file.name}: ${tooLargeMessage}`);
   let bytes: ArrayBuffer;
   try {
     bytes = await file.arrayBuffer();
@@ -30,7 +30,7 @@ function detectEncoding([first, second]: Uint8Array): 'utf-8' | 'utf-16le' | 'ut
 }
 
 /** Handles only dropped files. Dragged text is left to the textarea. */
-export function takeDroppedFiles(onFile: (file: File) => void): void {
+export function handleDroppedFiles(onFile: (file: File) => void): void {
   const { body } = document;
   const hasFiles = (event: DragEvent): boolean =>
     event.dataTransfer?.types.includes('Files') === true;

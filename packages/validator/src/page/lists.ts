@@ -1,14 +1,14 @@
 // Renders the lists of findings and plan steps next to the editor. User input is only ever inserted
 // as text, never as HTML.
-import type { AnswerFinding, PlannedStep } from '../answer.js';
-import { placeOf } from './report.js';
+import type { ResponseFinding, PlannedStep } from '../answer.js';
+import { formatLocation } from './report.js';
 
 /** `onSelect` jumps to the finding's location. */
-export function findingItem(finding: AnswerFinding, onSelect: () => void): HTMLElement {
+export function renderFindingItem(finding: ResponseFinding, onSelect: () => void): HTMLElement {
   const { severity, message, hint } = finding;
   const item = document.createElement('li');
   item.dataset['severity'] = severity;
-  const location = createTextElement('span', 'place', `${severity}, ${placeOf(finding)}`);
+  const location = createTextElement('span', 'place', `${severity}, ${formatLocation(finding)}`);
   item.append(createButton(onSelect, location, createTextElement('span', 'message', message)));
   if (hint !== undefined) {
     // The first line is the advice, and any further lines are text to paste.
@@ -20,7 +20,7 @@ export function findingItem(finding: AnswerFinding, onSelect: () => void): HTMLE
   return item;
 }
 
-export function stepItem(step: PlannedStep, onSelect: () => void): HTMLElement {
+export function renderStepItem(step: PlannedStep, onSelect: () => void): HTMLElement {
   const { kind, words: description, line, settings = [] } = step;
   const item = document.createElement('li');
   item.dataset['kind'] = kind;

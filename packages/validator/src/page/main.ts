@@ -1,13 +1,13 @@
 // The entry point of the page, which shows the editor, the server's findings, and what a node would
 // do with the config.
-import type { AnswerFinding, CheckAnswer } from '../answer.js';
-import { askServer } from './ask.js';
+import type { ResponseFinding, CheckResponse } from '../answer.js';
+import { requestCheck } from './ask.js';
 import { copyText } from './copy.js';
 import { Editor } from './editor.js';
 import { examples } from './examples.js';
-import { readTextFile, takeDroppedFiles } from './files.js';
-import { findingItem, stepItem } from './lists.js';
-import { countsOf, listedOf, markedOf, reportOf, worstOf } from './report.js';
+import { readTextFile, handleDroppedFiles } from './files.js';
+import { renderFindingItem, renderStepItem } from './lists.js';
+import { formatCounts, selectListed, selectMarked, formatReport, worstSeverity } from './report.js';
 
 /** Long enough for the user to finish a word before it is checked. */
 const debounceMs = 200;
@@ -17,7 +17,7 @@ const verdict = byId('verdict', HTMLElement);
 const fileInput = byId('file', HTMLInputElement);
 let debounceTimer = 0;
 let requestController = new AbortController();
-let findings: readonly AnswerFinding[] = [];
+let findings: readonly ResponseFinding[] = [];
 let fileName = defaultName;
 const editor = new Editor(byId('text', HTMLTextAreaElement), byId('drawn', HTMLElement), () => {
   // The positions in a pending response would be stale after this edit.
@@ -44,9 +44,9 @@ fileInput.addEventListener('change', () => {
   fileInput.value = '';
   if (file !== undefined) void loadFile(file);
 });
-takeDroppedFiles((file) => void loadFile(file));
+handleDroppedFiles((file) => void loadFile(file));
 byId('copy', HTMLButtonElement).addEventListener('click', () => {
-  void copyText(reportOf(fileName, findings)).then((isCopied) => {
+  void copyText(formatReport(fileName, findings)).then((isCopied) => {
     byId('copied', HTMLElement).textContent = isCopied ? 'Copied' : 'The browser blocked copying';
   });
 });
@@ -82,7 +82,7 @@ async function check(): Promise<void> {
     return;
   }
   try {
-    showResults(await askServer(text, signal));
+    showResults(await requestCheck(text, signal));
   } catch (error) {
     if (signal.aborted) return;
     clearResults();
@@ -98,7 +98,7 @@ function clearResults(): void {
 }
 
 /** `response` is undefined if the editor is empty. */
-function showResults(response: CheckAnswer | undefined): void {
+function showResults(response: CheckResponse | undefined): void {
   findings = response?.files.flatMap((file) => file.findings) ?? [];
   const plan = response?.plan ?? [];
   const isEmpty = response === undefined;
@@ -109,19 +109,19 @@ function showResults(response: CheckAnswer | undefined): void {
   byId('planned', HTMLElement).hidden = isEmpty;
   byId('no-findings', HTMLElement).hidden = findings.length > 0;
   byId('no-plan', HTMLElement).hidden = plan.length > 0;
-  const listed = listedOf(findings);
-  editor.mark(markedOf(findings));
+  const listed = selectListed(findings);
+  editor.mark(selectMarked(findings));
   byId('findings', HTMLElement).replaceChildren(
-    ...listed.map((finding) => findingItem(finding, () => editor.goTo(finding))),
+    ...listed.map((finding) => renderFindingItem(finding, () => editor.goTo(finding))),
   );
   byId('more-findings', HTMLElement).textContent =
     listed.length === findings.length
       ? ''
       : `${findings.length - listed.length} more are in the report.`;
   byId('plan', HTMLElement).replaceChildren(
-    ...plan.map((step) => stepItem(step, () => editor.goTo({ line: step.line ?? 1 }))),
+    ...plan.map((step) => renderStepItem(step, () => editor.goTo({ line: step.line ?? 1 }))),
   );
-  setVerdict(isEmpty ? '' : countsOf(findings), worstOf(findings));
+  setVerdict(isEmpty ? '' : formatCounts(findings), worstSeverity(findings));
 }
 
 function showError(error: unknown): void {

@@ -1,11 +1,11 @@
 // Splits a line of a cloud-config into segments with the same style, from YAML syntax highlighting
 // and the marks of findings. The highlighting is heuristic, and says nothing about validity.
-import type { AnswerFinding, Severity } from '../answer.js';
+import type { ResponseFinding, Severity } from '../answer.js';
 
 /** A styled range of a line, in 0-based UTF-16 code units. `name` is its CSS class. */
 export type StyledRange = { readonly from: number; readonly to: number; readonly name: string };
 export type Mark = StyledRange & { readonly name: Severity };
-export type Segment = { readonly text: string; readonly names: readonly string[] };
+export type Segment = { readonly text: string; readonly classNames: readonly string[] };
 
 /** The prefix is a capture group, because a lookbehind at every character is slow on long lines. */
 const keyPattern = /^(\s*(?:- +)*)([\w.-]+:)(?=\s|$)/;
@@ -15,7 +15,7 @@ const highlightRules: readonly (readonly [name: string, pattern: RegExp])[] = [
   ['comment', /(?<=^|\s)#.*/g],
 ];
 
-export function piecesOf(line: string, marks: readonly Mark[]): readonly Segment[] {
+export function splitIntoSegments(line: string, marks: readonly Mark[]): readonly Segment[] {
   const ranges: readonly StyledRange[] = [...findSyntaxRanges(line), ...marks];
   const endpoints = ranges.flatMap(({ from, to }) => [from, to]);
   const boundaries = [
@@ -25,11 +25,11 @@ export function piecesOf(line: string, marks: readonly Mark[]): readonly Segment
   return boundaries.slice(1).map((to, i) => {
     const from = boundaries[i] ?? 0;
     const covering = ranges.filter((range) => range.from <= from && range.to >= to);
-    return { text: line.slice(from, to), names: covering.map(({ name }) => name) };
+    return { text: line.slice(from, to), classNames: covering.map(({ name }) => name) };
   });
 }
 
-export function markOf({ column, endColumn = column + 1, severity }: AnswerFinding): Mark {
+export function toMark({ column, endColumn = column + 1, severity }: ResponseFinding): Mark {
   return { from: Math.max(0, column - 1), to: Math.max(0, endColumn - 1), name: severity };
 }
 

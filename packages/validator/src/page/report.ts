@@ -1,5 +1,5 @@
 // Selects and formats findings: the summary line, and a plain-text report for an email or a ticket.
-import type { AnswerFinding, Severity } from '../answer.js';
+import type { ResponseFinding, Severity } from '../answer.js';
 
 const severities = ['error', 'warning', 'info'] as const;
 const plurals = { error: 'errors', warning: 'warnings', info: 'notes' } as const;
@@ -11,7 +11,7 @@ const listedMax = 200;
 const identicalListedMax = 20;
 
 /** Selects the findings to list. Identical findings are capped, so that they cannot crowd out different ones. */
-export function listedOf(findings: readonly AnswerFinding[]): readonly AnswerFinding[] {
+export function selectListed(findings: readonly ResponseFinding[]): readonly ResponseFinding[] {
   const counts = new Map<string, number>();
   const listed = findings.filter(({ message, hint = '' }) => {
     const key = `${message}\n${hint}`;
@@ -23,11 +23,11 @@ export function listedOf(findings: readonly AnswerFinding[]): readonly AnswerFin
 }
 
 /** Selects the findings to mark in the editor: the first `listedMax`, even if identical, and all listed ones. */
-export function markedOf(findings: readonly AnswerFinding[]): readonly AnswerFinding[] {
-  return [...new Set([...findings.slice(0, listedMax), ...listedOf(findings)])];
+export function selectMarked(findings: readonly ResponseFinding[]): readonly ResponseFinding[] {
+  return [...new Set([...findings.slice(0, listedMax), ...selectListed(findings)])];
 }
 
-export function worstOf(findings: readonly AnswerFinding[]): Severity | 'none' {
+export function worstSeverity(findings: readonly ResponseFinding[]): Severity | 'none' {
   return (
     severities.find((candidate) => findings.some(({ severity }) => severity === candidate)) ??
     'none'
@@ -35,7 +35,7 @@ export function worstOf(findings: readonly AnswerFinding[]): Severity | 'none' {
 }
 
 /** Returns a summary such as `2 errors, 1 warning`. */
-export function countsOf(findings: readonly AnswerFinding[]): string {
+export function formatCounts(findings: readonly ResponseFinding[]): string {
   const counts = severities.flatMap((severity) => {
     const count = findings.filter((finding) => finding.severity === severity).length;
     if (count === 0) return [];
@@ -44,15 +44,15 @@ export function countsOf(findings: readonly AnswerFinding[]): string {
   return counts.length === 0 ? 'no findings' : counts.join(', ');
 }
 
-export function placeOf({ line, column }: AnswerFinding): string {
+export function formatLocation({ line, column }: ResponseFinding): string {
   return line === 0 ? 'whole file' : `line ${line}, column ${column}`;
 }
 
-export function reportOf(name: string, findings: readonly AnswerFinding[]): string {
+export function formatReport(name: string, findings: readonly ResponseFinding[]): string {
   const entries = findings.map((finding) => {
     const { severity, message, hint } = finding;
     const hintLines = (hint ?? '').split('\n').map((line) => `\n    ${line}`.trimEnd());
-    return `${placeOf(finding)}: ${severity}: ${message}${hint === undefined ? '' : hintLines.join('')}`;
+    return `${formatLocation(finding)}: ${severity}: ${message}${hint === undefined ? '' : hintLines.join('')}`;
   });
-  return `${[`${name}: ${countsOf(findings)}`, ...entries].join('\n')}\n`;
+  return `${[`${name}: ${formatCounts(findings)}`, ...entries].join('\n')}\n`;
 }

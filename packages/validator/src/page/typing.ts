@@ -10,10 +10,10 @@ export function indentAfter(line: string): string {
   return ' '.repeat(prefix.length) + (opensBlock ? indentUnit : '');
 }
 
-export function indented(lines: readonly string[]): readonly string[] {
+export function indentLines(lines: readonly string[]): readonly string[] {
   return lines.map((line) => (line === '' ? line : indentUnit + line));
 }
 
-export function outdented(lines: readonly string[]): readonly string[] {
+export function outdentLines(lines: readonly string[]): readonly string[] {
   return lines.map((line) => line.replace(/^ {1,2}/, ''));
 }

@@ -1,14 +1,14 @@
 // Tests how a line is split into highlighted segments.
 import { expect, it } from 'vitest';
-import { markOf, piecesOf } from '../../src/page/pieces.js';
+import { toMark, splitIntoSegments } from '../../src/page/pieces.js';
 
 /**
  * Renders each styled segment as its class names followed by its text in parentheses, such as
  * `key(hostname:) n1`.
  */
-function render(line: string, ...marks: Parameters<typeof piecesOf>[1]): string {
-  return piecesOf(line, marks)
-    .map(({ text, names: classNames }) =>
+function render(line: string, ...marks: Parameters<typeof splitIntoSegments>[1]): string {
+  return splitIntoSegments(line, marks)
+    .map(({ text, classNames }) =>
       classNames.length === 0 ? text : `${classNames.join('+')}(${text})`,
     )
     .join('');
@@ -31,6 +31,6 @@ it('combines the marks of findings with syntax highlighting', () => {
 
   const finding = { severity: 'warning', line: 2, column: 1, endColumn: 8, message: '' } as const;
 
-  expect(render(line, markOf(finding))).toBe('key+warning(hostnme)key(:) n1');
+  expect(render(line, toMark(finding))).toBe('key+warning(hostnme)key(:) n1');
   expect(render(line, { from: 9, to: 40, name: 'error' })).toBe('key(hostnme:) error(n1)');
 });

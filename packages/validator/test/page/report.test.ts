@@ -1,6 +1,6 @@
 // Tests how findings are selected and formatted.
 import { expect, it } from 'vitest';
-import { countsOf, listedOf, markedOf, reportOf } from '../../src/page/report.js';
+import { formatCounts, selectListed, selectMarked, formatReport } from '../../src/page/report.js';
 
 const location = { rule: 'unknown-key', line: 2, column: 3 };
 
@@ -10,20 +10,20 @@ it('includes locations, messages and hints in the report', () => {
     { severity: 'warning', ...location, message: 'no unit', hint: 'add:\n- name: a' },
   ] as const;
 
-  expect(reportOf('n1.yaml', findings)).toBe(`n1.yaml: 1 error, 1 warning
+  expect(formatReport('n1.yaml', findings)).toBe(`n1.yaml: 1 error, 1 warning
 whole file: error: no text
 line 2, column 3: warning: no unit
     add:
     - name: a
 `);
-  expect(reportOf('n1.yaml', [])).toBe('n1.yaml: no findings\n');
+  expect(formatReport('n1.yaml', [])).toBe('n1.yaml: no findings\n');
 });
 
 it('uses singular and plural forms in counts', () => {
   const finding = { severity: 'info', ...location, message: '' } as const;
 
-  expect(countsOf([finding])).toBe('1 note');
-  expect(countsOf([finding, finding])).toBe('2 notes');
+  expect(formatCounts([finding])).toBe('1 note');
+  expect(formatCounts([finding, finding])).toBe('2 notes');
 });
 
 it('caps the list, so that identical findings do not crowd out different ones', () => {
@@ -35,11 +35,11 @@ it('caps the list, so that identical findings do not crowd out different ones', 
   }));
   const identicalFindings = Array.from({ length: 1_000 }, () => baseFinding);
 
-  expect(listedOf([...identicalFindings, differentFinding])).toEqual([
+  expect(selectListed([...identicalFindings, differentFinding])).toEqual([
     ...identicalFindings.slice(0, 20),
     differentFinding,
   ]);
-  expect(listedOf(distinctFindings)).toEqual(distinctFindings.slice(0, 200));
+  expect(selectListed(distinctFindings)).toEqual(distinctFindings.slice(0, 200));
 });
 
 it('marks more identical findings in the editor than it lists', () => {
@@ -50,8 +50,8 @@ it('marks more identical findings in the editor than it lists', () => {
   }));
   const differentFinding = { ...baseFinding, line: 1_001, message: 'no name' };
 
-  expect(markedOf(identicalFindings.slice(0, 30))).toEqual(identicalFindings.slice(0, 30));
-  expect(markedOf([...identicalFindings, differentFinding])).toEqual([
+  expect(selectMarked(identicalFindings.slice(0, 30))).toEqual(identicalFindings.slice(0, 30));
+  expect(selectMarked([...identicalFindings, differentFinding])).toEqual([
     ...identicalFindings.slice(0, 200),
     differentFinding,
   ]);

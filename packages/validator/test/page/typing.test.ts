@@ -1,6 +1,6 @@
 // Tests the editor's indentation helpers.
 import { expect, it } from 'vitest';
-import { indentAfter, indented, outdented } from '../../src/page/typing.js';
+import { indentAfter, indentLines, outdentLines } from '../../src/page/typing.js';
 
 it.each([
   ['hostname: n1', 0],
@@ -16,7 +16,7 @@ it.each([
 it('indents and outdents a block, and leaves empty lines empty', () => {
   const lines = ['units:', '', '  - name: a'];
 
-  expect(indented(lines)).toEqual(['  units:', '', '    - name: a']);
-  expect(outdented(indented(lines))).toEqual(lines);
-  expect(outdented(lines)).toEqual(['units:', '', '- name: a']);
+  expect(indentLines(lines)).toEqual(['  units:', '', '    - name: a']);
+  expect(outdentLines(indentLines(lines))).toEqual(lines);
+  expect(outdentLines(lines)).toEqual(['units:', '', '- name: a']);
 });

@@ -5,7 +5,7 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { poll, randomPrng, silentLogger, systemClock } from '@corral/kit';
-import { ask, freePorts } from '@corral/kit/testing';
+import { rawFetch, freePorts } from '@corral/kit/testing';
 import { startEmbeddedStore } from '@corral/kv-raft';
 
 export type TestStore = { readonly url: string; stop(): Promise<void> };
@@ -66,7 +66,7 @@ async function startReal(): Promise<TestStore> {
 /** A member serves before the list of members has its address, which may be port 0. */
 async function untilPublished(url: string): Promise<void> {
   const isUp = async (): Promise<true | undefined> => {
-    const answer = await ask(`${url}/v2/members`).catch(() => undefined);
+    const answer = await rawFetch(`${url}/v2/members`).catch(() => undefined);
     return answer?.body.includes('"clientURLs":["') === true ? true : undefined;
   };
   await poll(isUp, { clock: systemClock, what: `${url} to be published`, timeoutMs: 30_000 });

@@ -2,13 +2,13 @@
 import { join } from 'node:path';
 import { checkEndpoints } from '@corral/cluster/check';
 import type { GuestFacts } from '@corral/cluster/check';
-import { shellWord } from '@corral/kit';
+import { shellQuote } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { tell } from '../../context/context.js';
 import { UsageError } from '../../render/error.js';
 import type { ProgressReporter } from '../../render/progress.js';
-import { counted } from '../../render/table.js';
+import { pluralize } from '../../render/table.js';
 import { withUsersPath } from '../../context/users-path.js';
 import { readAccess } from './access.js';
 import { listed, repeatWords } from './target.js';
@@ -92,7 +92,7 @@ function foretell(
   const others = unasked.length === 0 ? '' : `; not in --endpoints: ${listed(unasked)}`;
   return [
     `writing only under ${folder}; these keys are deleted at the end`,
-    `${counted(members.length, 'member')}: ${names.join(' ')}${others} · etcd ${version} · ${api} API`,
+    `${pluralize(members.length, 'member')}: ${names.join(' ')}${others} · etcd ${version} · ${api} API`,
     `seed ${asked.seed}`,
     nemesis === undefined
       ? `running the workload for ${time} at ${rate} requests per second, without faults`
@@ -117,9 +117,9 @@ function repeatOf(
   username: string | undefined,
 ): string {
   const option = (name: string, value: string | undefined): readonly string[] =>
-    value === undefined ? [] : [`--${name} ${shellWord(value)}`];
+    value === undefined ? [] : [`--${name} ${shellQuote(value)}`];
   return [
-    `corral check run --endpoints ${shellWord(flags.endpoints ?? '')} --workload ${workload.join(',')}` satisfies Remedy,
+    `corral check run --endpoints ${shellQuote(flags.endpoints ?? '')} --workload ${workload.join(',')}` satisfies Remedy,
     ...repeatWords(asked, flags.time),
     ...option('nemesis', flags.nemesis),
     ...option('api', asked.api),

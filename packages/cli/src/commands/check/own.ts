@@ -19,7 +19,7 @@ import { tell } from '../../context/context.js';
 import { version } from '../../context/version.js';
 import { UsageError } from '../../render/error.js';
 import type { ProgressReporter } from '../../render/progress.js';
-import { counted } from '../../render/table.js';
+import { pluralize } from '../../render/table.js';
 import { failoverNamed, oneOf, openCluster, storeOf, whole } from '../../options/options.js';
 import { chosenRuntime } from '../../options/runtime.js';
 import { listed, repeatWords } from './target.js';
@@ -119,7 +119,7 @@ async function clusterFor(
     const because = why === '' ? '' : ` (${why})`;
     tell(
       context,
-      `booting a fresh cluster "${name}" with ${counted(central, 'node')} · runtime: ${runtime}${because}\n`,
+      `booting a fresh cluster "${name}" with ${pluralize(central, 'node')} · runtime: ${runtime}${because}\n`,
     );
   }
   const spec = {

@@ -7,7 +7,7 @@ import {
   releases,
   sarifReport,
   renderPretty,
-  shownFindings,
+  groupFindings,
 } from '@corral/cloudinit';
 import type { Check, CheckedFile, Release } from '@corral/cloudinit';
 import {
@@ -21,7 +21,7 @@ import type { Context } from '../../context/context.js';
 import { show, colours } from '../../context/context.js';
 import { UsageError } from '../../render/error.js';
 import { printObject } from '../../render/objects.js';
-import { counted } from '../../render/table.js';
+import { pluralize } from '../../render/table.js';
 import { version } from '../../context/version.js';
 import type { CommonOptions } from '../../options/forms.js';
 import { fileName, readUserFile } from './user-file.js';
@@ -119,7 +119,7 @@ function renderCheck(files: readonly CheckedUserFile[], context: Context): strin
   const c = colours(context, 'stdout');
   const paint = { error: c.red, warning: c.yellow, info: c.cyan };
   const findings = files.flatMap(({ file, text, check }) =>
-    shownFindings(check.findings).map(({ finding, others }) => {
+    groupFindings(check.findings).map(({ finding, others }) => {
       const [head = '', ...lines] = renderPretty(finding, text, file, others)
         .split('\n')
         .map(escapeControls);
@@ -135,8 +135,8 @@ function verdict(files: readonly CheckedUserFile[]): string {
   const count = (severity: string): number => all.filter((one) => one.severity === severity).length;
   const [errors, warnings] = [count('error'), count('warning')];
   const counts = [
-    ...(errors === 0 ? [] : [counted(errors, 'error')]),
-    ...(warnings === 0 ? [] : [counted(warnings, 'warning')]),
+    ...(errors === 0 ? [] : [pluralize(errors, 'error')]),
+    ...(warnings === 0 ? [] : [pluralize(warnings, 'warning')]),
   ].join(', ');
   const behind = counts === '' ? '' : ` (${counts})`;
   const bad = files.filter(({ check }) => !check.isValid);

@@ -1,14 +1,14 @@
 // cloud-config plan: what a node does with a file, and what a node of processes leaves out of it.
 import {
   checkUserData,
-  explainWritten,
+  explainPlanWithContent,
   hideSecrets,
   planCloudConfig,
   substitute,
 } from '@corral/cloudinit';
 import type { ExplainedStep } from '@corral/cloudinit';
 import { forecastRole, forecastUnits } from '@corral/cluster/forecast';
-import type { RehearsedUnit, Role, RoleForecast, RuntimeKind } from '@corral/cluster/forecast';
+import type { DryRunUnit, Role, RoleForecast, RuntimeKind } from '@corral/cluster/forecast';
 import { escapeControls } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { show, tell, colours } from '../../context/context.js';
@@ -31,7 +31,7 @@ type FilePlan = {
     readonly base64?: string;
   })[];
   /** Units that a node of processes skips, and settings that it ignores. */
-  readonly units: readonly RehearsedUnit[];
+  readonly units: readonly DryRunUnit[];
   readonly cluster?: {
     readonly role: Role;
     readonly warnings: readonly string[];
@@ -58,7 +58,7 @@ export async function runPlan(name: string, flags: PlanFlags, context: Context):
   const config = configOf(file, chosen.addresses);
   if (flags.quiet !== true) tellErrors(file, context);
   const steps = planCloudConfig(config, chosen.addresses, { onFailure: () => undefined });
-  const written = explainWritten(config, chosen.addresses);
+  const written = explainPlanWithContent(config, chosen.addresses);
   const filled = { file: file.file, text: substitute(file.text, chosen.addresses) };
   const inOwnPlaces = placeTranslator(filled, written);
   const own = (text: string): string => hideSecrets(inOwnPlaces(text));
@@ -204,7 +204,7 @@ function lastStepOfUnits(steps: readonly ExplainedStep[]): ReadonlyMap<string, n
   );
 }
 
-function noteWords({ state, reason = '', warnings }: RehearsedUnit): readonly string[] {
+function noteWords({ state, reason = '', warnings }: DryRunUnit): readonly string[] {
   const refusal = { starts: [], skipped: [`is skipped: ${reason}`], failed: [`fails: ${reason}`] };
   return [...refusal[state], ...warnings.map((one) => `warning: ${one}`)];
 }
@@ -223,7 +223,7 @@ function clusterLines({ cluster }: FilePlan, width: number): readonly string[] {
   return ['', `As a ${role} node`, ...lines.map((one) => wrap(escapeControls(one), width, '  '))];
 }
 
-type Written = ReturnType<typeof explainWritten>;
+type Written = ReturnType<typeof explainPlanWithContent>;
 
 const place = /(\/(?:etc|run)\/systemd\/[^\s:]+):(\d+)/g;
 

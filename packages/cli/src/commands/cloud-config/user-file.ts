@@ -8,14 +8,14 @@ import {
   readUserData,
   userDataBytesMax,
 } from '@corral/cloudinit';
-import type { Addresses, CloudConfig, SavedText } from '@corral/cloudinit';
+import type { Addresses, CloudConfig, DecodedUserData } from '@corral/cloudinit';
 import {
   ClusterError,
   collectLimited,
   errorMessage,
   escapeControls,
   readLimited,
-  shellWord,
+  shellQuote,
   systemErrorCode,
 } from '@corral/kit';
 import type { Context } from '../../context/context.js';
@@ -27,7 +27,7 @@ export type UserFile = {
   readonly file: string;
   readonly text: string;
   /** How other machines take the way in which it was saved. */
-  readonly notes?: SavedText['notes'];
+  readonly notes?: DecodedUserData['notes'];
 };
 
 export type AddressFlags = { readonly address?: string };
@@ -56,7 +56,7 @@ export async function readUserFile(name: string, context: Context): Promise<Requ
     if (error instanceof UsageError) throw error;
     if (systemErrorCode(error) === 'EISDIR') {
       throw new ClusterError('E_CLOUD_CONFIG', `${file} is a directory: specify files`, {
-        remedies: [`corral cloud-config check ${shellWord(name.replace(/\/+$/, ''))}/*.yaml`],
+        remedies: [`corral cloud-config check ${shellQuote(name.replace(/\/+$/, ''))}/*.yaml`],
       });
     }
     const message = `cannot read ${file}: ${escapeControls(errorMessage(error))}`;

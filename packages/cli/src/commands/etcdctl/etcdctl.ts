@@ -15,8 +15,8 @@ import {
 } from '@corral/cluster';
 import type { Cluster, NodeStatus } from '@corral/cluster';
 import { commandVariable, openKeyWarnings } from '@corral/etcd-client/open-keys';
-import { apiOf, needsNoStore } from '@corral/etcd-client/which-api';
-import { ClusterError, shellWord, withMarks } from '@corral/kit';
+import { selectApi, needsNoStore } from '@corral/etcd-client/which-api';
+import { ClusterError, shellQuote, withMarkerVariables } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { tell } from '../../context/context.js';
 import { formerExceptions, newExceptions } from '../../context/proxies.js';
@@ -33,7 +33,7 @@ export async function runEtcdctl(
   context: Context,
 ): Promise<number> {
   const chosen = context.environment['ETCDCTL_API'] || undefined;
-  const api = apiOf(words, chosen);
+  const api = selectApi(words, chosen);
   // Where one is chosen, etcdctl itself knows no command of the other.
   const given = { ...context.environment, ...(chosen === undefined ? {} : { ETCDCTL_API: api }) };
   if (needsNoStore(words, api)) {
@@ -47,7 +47,9 @@ export async function runEtcdctl(
   const environment = {
     ...given,
     [commandVariable]: commandOf(cluster),
-    ...withMarks({ ETCDCTL_ENDPOINTS: centralNodes(view).flatMap(urlForClients).join(',') }),
+    ...withMarkerVariables({
+      ETCDCTL_ENDPOINTS: centralNodes(view).flatMap(urlForClients).join(','),
+    }),
   };
   const warnings = chosen === undefined ? [] : await warningsOf(cluster, words, api);
   context.signal.throwIfAborted();
@@ -220,7 +222,7 @@ function unsetting(own: readonly string[], environment: Context['environment']):
 
 /** A line for the shell that reads it. */
 function exporting(name: string, value: string): string {
-  return `export ${name}=${value === '' ? '' : shellWord(value)}\n`;
+  return `export ${name}=${value === '' ? '' : shellQuote(value)}\n`;
 }
 
 /** The store of each central node, the best first. */

@@ -1,7 +1,7 @@
 // Events of a cluster, as lines between those of its logs.
 import type { Cluster, ClusterEvent, LogLine } from '@corral/cluster';
 import { faultStory, healStory, inOrderOfTime, lastIdOf, titleOf } from '@corral/cluster/words';
-import { isCode, systemClock } from '@corral/kit';
+import { hasErrorCode, systemClock } from '@corral/kit';
 
 /** Its node is the mark `--`, its text JSON, as lines of our programs are. */
 export type EventLine = LogLine & { readonly forPeople: string };
@@ -53,7 +53,7 @@ export class LogEvents {
         }
       } catch (error) {
         // Another keeper may come; one of an older version has no news.
-        if (!isCode(error, 'E_KEEPER_GONE')) return;
+        if (!hasErrorCode(error, 'E_KEEPER_GONE')) return;
       }
       await systemClock.sleep(retryMs, { signal }).catch(() => undefined);
     }

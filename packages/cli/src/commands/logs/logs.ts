@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { Cluster, UnitLogs, nameFlag } from '@corral/cluster';
 import type { LastLines, LogLine, NodeAccess } from '@corral/cluster';
-import { ClusterError, errorMessage, readableLine, shellWord, systemClock } from '@corral/kit';
+import { ClusterError, errorMessage, formatLogLine, shellQuote, systemClock } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { colours, printable, show, tell } from '../../context/context.js';
@@ -182,7 +182,7 @@ function printer(context: Context, withName: boolean): (line: LogLine | EventLin
     if (!known.includes(node)) known.push(node);
     const colour = nodeColours[known.indexOf(node) % nodeColours.length] ?? 'cyan';
     const name = withName ? printable(`${c[colour](node)}  `) : '';
-    context.streams.stdout(`${name}${context.terminal.screen ? readableLine(text) : text}\n`);
+    context.streams.stdout(`${name}${context.terminal.screen ? formatLogLine(text) : text}\n`);
   };
 }
 
@@ -216,7 +216,7 @@ async function unitsWithLogs(accesses: readonly NodeAccess[]): Promise<readonly 
 
 function logsOf(cluster: Cluster, nodes: readonly string[], unit: string): Remedy {
   const which = nodes.map((node) => ` ${node}`).join('');
-  return `corral logs${which} --unit ${shellWord(unit)}${nameFlag(cluster.name)}`;
+  return `corral logs${which} --unit ${shellQuote(unit)}${nameFlag(cluster.name)}`;
 }
 
 async function resolveAll(

@@ -1,5 +1,5 @@
 // A fault for the time in which a command runs: `kill leader @2s`, in the words of `corral fault`.
-import { parseDuration, shellWord } from '@corral/kit';
+import { parseDuration, shellQuote } from '@corral/kit';
 import type { Prng } from '@corral/kit';
 import { linkFaultKinds, nodeFaultKinds } from '@corral/trials/faults';
 import { UsageError } from '../../render/error.js';
@@ -51,5 +51,5 @@ export function timed(
 export function asOption({ words, atMs }: PlannedFault): string {
   const whole = atMs === undefined || atMs % 1000 > 0 ? `${atMs}ms` : `${atMs / 1000}s`;
   const time = atMs === undefined ? [] : [`@${whole}`];
-  return `--fault ${shellWord([...words, ...time].join(' '))}`;
+  return `--fault ${shellQuote([...words, ...time].join(' '))}`;
 }

@@ -3,7 +3,7 @@ import { randomInt } from 'node:crypto';
 import { runHere } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
 import { doneAt, lastIdOf } from '@corral/cluster/words';
-import { ClusterError, seededPrng, shellWord, systemClock } from '@corral/kit';
+import { ClusterError, seededPrng, shellQuote, systemClock } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { tell } from '../../context/context.js';
 import { withUsersPath } from '../../context/users-path.js';
@@ -268,7 +268,7 @@ function tellFailure({ command, flags, context }: Stage, run: Ended, which: stri
 }
 
 function againWith(options: readonly string[], command: readonly string[]): `corral run ${string}` {
-  return `corral run ${[...options, '--', ...command.map(shellWord)].join(' ')}`;
+  return `corral run ${[...options, '--', ...command.map(shellQuote)].join(' ')}`;
 }
 
 function seconds(ms: number): string {

@@ -1,6 +1,6 @@
 // The result of `corral try`, in every form that was asked for.
 import { resolve } from 'node:path';
-import { shellWord } from '@corral/kit';
+import { shellQuote } from '@corral/kit';
 import {
   objectOf,
   renderFindings,
@@ -40,12 +40,12 @@ export async function report(
   const options = [
     ...optionsOf(flags),
     ...Object.entries({ kill, operator, list }).flatMap(([name, value]) =>
-      value === undefined ? [] : `--${name} ${shellWord(value)}`,
+      value === undefined ? [] : `--${name} ${shellQuote(value)}`,
     ),
   ];
   const variables = neededVariables.flatMap((name) => {
     const value = context.environment[name] ?? '';
-    return value === '' ? [] : `${name}=${shellWord(value)}`;
+    return value === '' ? [] : `${name}=${shellQuote(value)}`;
   });
   const origin = [command, options, variables] as const;
   if (junitPath !== undefined) writeJunit(junitPath, found, ...origin);

@@ -24,7 +24,7 @@ import { newExceptions, proxyIn } from '../../context/proxies.js';
 import { folderBytes } from '../../context/disk.js';
 import { printObject } from '../../render/objects.js';
 import { renderStatus } from '../../render/status.js';
-import { counted, size } from '../../render/table.js';
+import { pluralize, size } from '../../render/table.js';
 import { unitProblems } from '../../render/unit-problems.js';
 import { version } from '../../context/version.js';
 import { bounded } from '../../options/bounded.js';
@@ -140,7 +140,7 @@ async function boot(
     ? 'The cluster is stopped and kept'
     : isKept
       ? stoppedAgain
-      : `"${name}" is removed, with its ${counted(spec.central + spec.workers, 'node')}`;
+      : `"${name}" is removed, with its ${pluralize(spec.central + spec.workers, 'node')}`;
   const progress = progressOf(flags, context, `corral up ${name}`);
   const hint: Hint = `cleanup continues in the background; to check on it: corral ls; to retry: ${upCommand(spec)}`;
   context.onLeave({ undoing, hint });
@@ -201,12 +201,12 @@ async function sayWhatWould(
     return;
   }
   if (replaced !== undefined) show(context, `would remove ${await describe(replaced)}\n`);
-  const nodes = `${counted(spec.central, 'central node')} and ${counted(spec.workers, 'worker')}`;
+  const nodes = `${pluralize(spec.central, 'central node')} and ${pluralize(spec.workers, 'worker')}`;
   show(
     context,
     boots
       ? `would boot "${spec.name}" with ${nodes}\n`
-      : `would ${would} "${spec.name}" with its ${counted(spec.central + spec.workers, 'node')}\n`,
+      : `would ${would} "${spec.name}" with its ${pluralize(spec.central + spec.workers, 'node')}\n`,
   );
 }
 
@@ -233,7 +233,7 @@ async function remove(
 
 async function describe(cluster: Cluster): Promise<string> {
   const bytes = await folderBytes(cluster.folder);
-  return `"${cluster.name}": ${counted(cluster.plan.nodes.length, 'node')} with ${size(bytes)} of data`;
+  return `"${cluster.name}": ${pluralize(cluster.plan.nodes.length, 'node')} with ${size(bytes)} of data`;
 }
 
 function attachIfThere(home: string, name: string): Cluster | undefined {
@@ -270,7 +270,7 @@ function refuseFailedParts(status: ClusterStatus): void {
   const failed = failedParts(status);
   if (failed.length === 0) return;
   const lines = failed.map((part) => `\n  ${part}`).join('');
-  const message = `"${status.name}" is running, but ${counted(failed.length, 'part')} of the cloud-configs failed:${lines}`;
+  const message = `"${status.name}" is running, but ${pluralize(failed.length, 'part')} of the cloud-configs failed:${lines}`;
   throw new ClusterError('E_CLOUD_CONFIG', message, {
     remedies: [`corral status${nameFlag(status.name)}`],
   });
@@ -281,7 +281,7 @@ function failures(status: ClusterStatus): string {
   const failed = failedParts(status);
   return failed.length === 0
     ? ''
-    : `, but ${counted(failed.length, 'part')} of its cloud-configs failed`;
+    : `, but ${pluralize(failed.length, 'part')} of its cloud-configs failed`;
 }
 
 function hints(cluster: Cluster, status: ClusterStatus, { environment }: Context): string {

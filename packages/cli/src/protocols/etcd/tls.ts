@@ -1,7 +1,7 @@
 // Certificates for one cluster and the programs around which it is: they go away with it.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { issueCertificates, systemClock, withMarks } from '@corral/kit';
+import { issueCertificates, systemClock, withMarkerVariables } from '@corral/kit';
 import type { Tls } from '@corral/witness';
 
 export type Certified = {
@@ -29,7 +29,7 @@ export function certify(clusterFolder: string): Certified {
     tls: { ...server, ca: authority },
     variables: {
       ETCD_CACERT: ca,
-      ...withMarks({
+      ...withMarkerVariables({
         ETCDCTL_CACERT: ca,
         ETCDCTL_CERT: write('client.pem', client.cert),
         ETCDCTL_KEY: write('client-key.pem', client.key),

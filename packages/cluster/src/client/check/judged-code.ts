@@ -1,7 +1,7 @@
 // The code that a check of a cluster judges. In a working tree that has to be the code of its sources: a verdict on
 // an older build would be taken for one on them.
 import { join } from 'node:path';
-import { ClusterError, shellWord } from '@corral/kit';
+import { ClusterError, shellQuote } from '@corral/kit';
 import { findInstallation } from '../../model/programs/installation.js';
 import type { Installation } from '../../model/programs/installation.js';
 import { codeOfStore, sourceSinceBuild, treeOf } from '../../model/programs/store-code.js';
@@ -20,7 +20,7 @@ export function requireNewBuild(installation: Installation = findInstallation())
   throw new ClusterError(
     'E_INSTALLATION',
     `nodes would run older code than the sources: ${changed} has changed since the last build`,
-    { remedies: [`cd ${shellWord(tree)} && npm run package`] },
+    { remedies: [`cd ${shellQuote(tree)} && npm run package`] },
   );
 }
 

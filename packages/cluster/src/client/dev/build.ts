@@ -5,7 +5,7 @@ import { dirname, join, relative, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { stripVTControlCharacters } from 'node:util';
 import { createRequire } from 'node:module';
-import { ClusterError, errorMessage, readLimitedSync, shellWord } from '@corral/kit';
+import { ClusterError, errorMessage, readLimitedSync, shellQuote } from '@corral/kit';
 import type * as Rolldown from 'rolldown';
 import { stampCode } from '../../model/programs/code-files.js';
 import type { Component } from '../../keeper/dev/components.js';
@@ -150,7 +150,7 @@ async function loadRolldown(tree: string): Promise<typeof Rolldown> {
     throw new ClusterError(
       'E_DEV_TREE',
       `cannot load the bundler rolldown: ${errorMessage(error)}`,
-      { cause: error, remedies: [`cd ${shellWord(tree)} && npm ci --include=dev`] },
+      { cause: error, remedies: [`cd ${shellQuote(tree)} && npm ci --include=dev`] },
     );
   }
 }

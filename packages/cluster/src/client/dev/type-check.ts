@@ -6,7 +6,7 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { constants, setPriority } from 'node:os';
 import { dirname, join } from 'node:path';
 import { errorMessage } from '@corral/kit';
-import { makeTemporary } from '@corral/kit/temporary';
+import { makeTempDir } from '@corral/kit/temporary';
 import { fileOfTool } from './build.js';
 import type { Problem } from './build.js';
 import type { Component } from '../../keeper/dev/components.js';
@@ -32,7 +32,7 @@ export class TypeChecker {
     this.#isAwaited = options.isAwaited;
     this.#component = component;
     this.#tree = tree;
-    this.#folder = makeTemporary();
+    this.#folder = makeTempDir();
   }
 
   /** Ends a check that is still under way. */

@@ -53,9 +53,9 @@ export async function exportData(
     }
     const made = join(work, 'made');
     mkdirSync(made, { mode: 0o700 });
-    const { writeEtcdFolder, writeForEtcd } = await import('@corral/kv-raft/data');
+    const { writeEtcdDataDir, writeForEtcd } = await import('@corral/kv-raft/data');
     if (isAlone) {
-      const { v2Keys } = await writeEtcdFolder(backup, made, { ...tools, token });
+      const { v2Keys } = await writeEtcdDataDir(backup, made, { ...tools, token });
       renameSync(made, target);
       return { token, data: { folder }, omissions: [...lost, ...lostV2(v2Keys)] };
     }

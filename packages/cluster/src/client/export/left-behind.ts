@@ -2,7 +2,7 @@
 // addresses, files and ways to find each other are the writers' business. Pure.
 import type { CloudConfig } from '@corral/cloudinit';
 import type { Omission } from '@corral/export';
-import { judgeSetting, settingNamed } from '@corral/kv-raft/settings';
+import { checkSetting, resolveSettingName } from '@corral/kv-raft/settings';
 import { userDataOf } from '../../model/plan/cloud-config.js';
 import type { NodePlan, StoreKind } from '../../model/plan/cluster-plan.js';
 import { defaultsVariable } from '../../model/store-settings/defaults-setting.js';
@@ -135,7 +135,7 @@ export function lostSettings(nodes: readonly NodePlan[], kind: StoreKind): LostS
 function isCarried(name: string, kind: StoreKind): boolean {
   if (!name.startsWith('ETCD_') || ofTheMachine.test(name)) return false;
   if (kind === 'etcd') return !ofOursAlone.test(name);
-  return judgeSetting(settingNamed(name), '', kind).kind === 'counts';
+  return checkSetting(resolveSettingName(name), '', kind).kind === 'counts';
 }
 
 function whyLost(name: string, kind: StoreKind): string {

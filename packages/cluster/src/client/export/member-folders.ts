@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { ClusterError, errorMessage } from '@corral/kit';
-import { resolveBelow } from '@corral/units';
+import { resolveInRoot } from '@corral/units';
 import type { NodeAccess } from '../../nodes/access/access.js';
 import { copyFiles } from '../../nodes/access/copy.js';
 import { openAccess } from '../../nodes/choose.js';
@@ -63,7 +63,7 @@ export async function memberFolders(
 }
 
 function below(root: string, { dataDir, walDir }: Folders): Folders {
-  const place = (path: string): string => resolveBelow(root, path);
+  const place = (path: string): string => resolveInRoot(root, path);
   const found = {
     dataDir: place(dataDir),
     walDir: walDir === undefined ? undefined : place(walDir),

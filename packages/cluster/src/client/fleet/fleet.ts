@@ -13,7 +13,7 @@ import type { TargetState, UnitOption } from '@corral/fleet/client';
 import {
   ClusterError,
   PollTimeoutError,
-  milliseconds,
+  toMilliseconds,
   poll,
   silentLogger,
   systemClock,
@@ -108,7 +108,7 @@ export class Fleet {
    */
   waitFor(given: string, state: string, options: FleetWaitOptions = {}): Promise<FleetUnit> {
     const name = withUnitType(given);
-    const timeoutMs = milliseconds(options.within ?? 15_000);
+    const timeoutMs = toMilliseconds(options.within ?? 15_000);
     return this.#ask(async (registry) => {
       let now = noAnswer;
       const look = async (): Promise<FleetUnit | undefined> => {

@@ -1,7 +1,7 @@
 // The programs of ours that `corral dev` can put into a running cluster: what they are made of, what
 // their file is called on a node, and what has to happen there for them to run anew. Pure.
-import { ClusterError, ownPrograms } from '@corral/kit';
-import type { OwnProgram, Renewal, componentNames } from '@corral/kit';
+import { ClusterError, builtinPrograms } from '@corral/kit';
+import type { BuiltinProgram, ReloadStrategy, componentNames } from '@corral/kit';
 import type { NodeStatus } from '../../model/status/status.js';
 
 export type ComponentName = (typeof componentNames)[number];
@@ -16,10 +16,10 @@ export type Component = {
   readonly library: string | undefined;
   /** Other words for it: its program, and parts that run nowhere else. */
   readonly aliases: readonly string[];
-  readonly renewal: Renewal;
+  readonly renewal: ReloadStrategy;
 };
 
-export const components: readonly Component[] = ownPrograms.flatMap((own: OwnProgram) => {
+export const components: readonly Component[] = builtinPrograms.flatMap((own: BuiltinProgram) => {
   if (own.dev === undefined) return [];
   const { name, aliases = [], renewal, isLibrary = false } = own.dev;
   const sources = `packages/${own.package}/src`;

@@ -1,7 +1,7 @@
 // Another system for a whole node, as a change that goes from node to node: the node waits for its turn, stops
 // in order, and boots from it. What it had stays beside it, and comes back when it is worse off.
 import type { Clock } from '@corral/kit';
-import { idleUpdate, updateStatusFile, updateStatusForm } from '@corral/locksmith';
+import { idleUpdate, updateStatusFile, formatUpdateStatus } from '@corral/locksmith';
 import type { UpdateStatus } from '@corral/locksmith';
 import { endNode } from '../../model/runtime/end-node.js';
 import { within } from '../../model/runtime/time-limit.js';
@@ -131,7 +131,7 @@ export class SystemChange implements NodeChange {
       checkedAt: this.#options.world.clock.wallTime(),
       ...(isIdle ? {} : { progress: 1, newVersion: this.title }),
     };
-    await node.replaceFile(updateStatusFile, updateStatusForm(status)).catch(() => undefined);
+    await node.replaceFile(updateStatusFile, formatUpdateStatus(status)).catch(() => undefined);
   }
 }
 

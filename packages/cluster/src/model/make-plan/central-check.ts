@@ -1,5 +1,5 @@
 // The rules for a central node, checked before anything is made: a member of one store. Pure.
-import { ClusterError, shellWord } from '@corral/kit';
+import { ClusterError, shellQuote } from '@corral/kit';
 import { placeOf } from '../plan/cloud-config.js';
 import { isProxy, nodeUrls } from '../store-settings/store-urls.js';
 import { centralOf } from './plan.js';
@@ -27,7 +27,7 @@ export function checkCentralNodes({ nodes }: Pick<ClusterPlan, 'nodes'>): void {
         'E_CLOUD_CONFIG',
         `${placeOf(node, 'ETCD_PROXY')} configures etcd2 as a proxy, but a central node must be an etcd member`,
         {
-          remedies: [`--cloud-config ${shellWord(`worker=${file}`)}`, 'remove the proxy option'],
+          remedies: [`--cloud-config ${shellQuote(`worker=${file}`)}`, 'remove the proxy option'],
         },
       );
     }

@@ -1,7 +1,7 @@
 // How a cluster that is there differs from the one that is asked for, in words, and what brings the one
 // to the other without a loss.
 import { resolve } from 'node:path';
-import { ClusterError, joined, shellWord } from '@corral/kit';
+import { ClusterError, joinRemedies, shellQuote } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import { readCloudConfig } from '../plan/cloud-config.js';
 import { addNodes, nameFlag } from '../status/missing.js';
@@ -96,7 +96,7 @@ function compareNumber(spec: ClusterSpec, plan: ClusterPlan, role: Role): readon
   const remedy =
     more > 0
       ? addNodes(role, more, spec.name)
-      : joined(
+      : joinRemedies(
           names.slice(Math.max(wanted, 0)).map((name): Remedy => `corral node rm ${name}${flag}`),
         );
   return [{ text, remedy }];
@@ -136,7 +136,7 @@ function compareCloudConfig(
 function flagOf({ cloudConfigs, preset }: ClusterSpec, role: Role, asked: CloudConfigFile): string {
   return cloudConfigs[role] === undefined
     ? `--preset ${preset}`
-    : `--cloud-config ${shellWord(`${role}=${asked.file}`)}`;
+    : `--cloud-config ${shellQuote(`${role}=${asked.file}`)}`;
 }
 
 function changedFile(
@@ -150,7 +150,7 @@ function changedFile(
     text: `${node.role} cloud-config: ${file} has changed since ${names.join(' ')} started`,
     remedy:
       correctionOf(node, plan) ??
-      joined(names.map((name): Remedy => `corral node restart ${name}${flag}`)),
+      joinRemedies(names.map((name): Remedy => `corral node restart ${name}${flag}`)),
   };
 }
 

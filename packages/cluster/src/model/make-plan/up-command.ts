@@ -1,5 +1,5 @@
 // The command line that asks for a cluster, for errors that advise to boot it in another way.
-import { shellWord } from '@corral/kit';
+import { shellQuote } from '@corral/kit';
 import { architectures, builtInName, presets } from '../plan/presets.js';
 import type { Preset } from '../plan/presets.js';
 import { hasUnknownKeys } from '../plan/cloud-config.js';
@@ -29,18 +29,18 @@ export function upCommand(spec: ClusterSpec, more = ''): `corral up ${string}` {
     const given = spec.cloudConfigs[role];
     if (given === undefined || presetOfFile(role, given) !== undefined) return [];
     const isKept = spec.kept?.includes(role) === true;
-    return [`--cloud-config ${shellWord(`${role}=${placeOf(given, isKept)}`)}`];
+    return [`--cloud-config ${shellQuote(`${role}=${placeOf(given, isKept)}`)}`];
   });
   const preset = presetOf(spec);
   const usual = architectures[preset];
   const words = [
-    shellWord(name),
+    shellQuote(name),
     ...(more === '' ? [] : [more]),
     ...(preset === 'plain' ? [] : [`--preset ${preset}`]),
     ...(store === 'etcd' ? ['--store etcd'] : []),
     ...(failover === undefined ? [] : [`--failover ${failover}`]),
     ...setOptions(spec.set ?? {}),
-    ...(spec.from === undefined ? [] : [`--from ${shellWord(spec.from)}`]),
+    ...(spec.from === undefined ? [] : [`--from ${shellQuote(spec.from)}`]),
     ...portOptions(spec.ports),
     ...(runtime === undefined ? [] : [`--runtime ${runtime}`]),
     ...(central === usual.central ? [] : [`--central ${central}`]),

@@ -1,5 +1,5 @@
 // A cluster as it is asked for, and as it is planned: what is kept on disk.
-import type { BroughtFacts } from '@corral/kv-raft/data';
+import type { ImportSummary } from '@corral/kv-raft/data';
 import type { Preset } from './presets.js';
 
 export type Role = 'central' | 'worker';
@@ -107,7 +107,7 @@ export function engineVariables({
 }
 
 /** As `from` named them, and what was there. */
-export type InitialData = BroughtFacts & { readonly path: string };
+export type InitialData = ImportSummary & { readonly path: string };
 
 export type PlanWarning = { readonly text: string };
 

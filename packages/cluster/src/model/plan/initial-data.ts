@@ -1,7 +1,7 @@
 // Data with which a cluster began, as its plan remembers them: where its members find the copy, and what to say of
 // them. Pure.
-import { counted } from '@corral/kit';
-import type { BroughtFacts } from '@corral/kv-raft/data';
+import { pluralize } from '@corral/kit';
+import type { ImportSummary } from '@corral/kv-raft/data';
 import type { ClusterPlan, InitialData, NodePlan } from './cluster-plan.js';
 
 /** In the folder of the cluster; its name in containers. */
@@ -34,9 +34,9 @@ export function fetchCommand({ data, etcd }: ClusterPlan, { name, role }: NodePl
 }
 
 /** "2 keys at revision 9, 1 lease, from etcd 3.5; left out: the alarm NOSPACE" */
-export function describeData({ origin, v3, v2, alarmsLeftOut }: BroughtFacts): string {
+export function describeData({ origin, v3, v2, alarmsLeftOut }: ImportSummary): string {
   const parts = [
-    ...(v3 === undefined ? [] : [`${counted(v3.keys, 'key')} at revision ${v3.revision}`]),
+    ...(v3 === undefined ? [] : [`${pluralize(v3.keys, 'key')} at revision ${v3.revision}`]),
     ...some(v3?.leases, 'lease'),
     ...some(v3?.users, 'user'),
     ...some(v2?.keys, 'key', ' in the v2 API'),
@@ -50,5 +50,5 @@ export function describeData({ origin, v3, v2, alarmsLeftOut }: BroughtFacts): s
 }
 
 function some(count: number | undefined, noun: string, more = ''): readonly string[] {
-  return count === undefined || count === 0 ? [] : [`${counted(count, noun)}${more}`];
+  return count === undefined || count === 0 ? [] : [`${pluralize(count, noun)}${more}`];
 }

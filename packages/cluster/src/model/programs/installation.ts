@@ -2,12 +2,18 @@
 // this very file. Nothing else looks for its own place.
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { ClusterError, ownPrograms, packageNames, programsAt, shellWord } from '@corral/kit';
+import {
+  ClusterError,
+  builtinPrograms,
+  packageNames,
+  programNamesIn,
+  shellQuote,
+} from '@corral/kit';
 import type { Environment } from '../runtime/provider.js';
 
-const names = programsAt('everywhere');
+const names = programNamesIn('everywhere');
 /** No commands of this machine, whose own have the same names. */
-const namesOnNodes = programsAt('process nodes');
+const namesOnNodes = programNamesIn('process nodes');
 
 /** Our programs by the name of their file at their CoreOS path. */
 export type OwnPrograms = Readonly<Record<string, string>>;
@@ -56,7 +62,7 @@ export function requirePrograms(from: string = import.meta.dirname): void {
   const message = `this installation of Corral is incomplete: missing ${missing.join(', ')}`;
   throw new ClusterError('E_INSTALLATION', `${message} in ${top ?? from}`, {
     details: { missing },
-    remedies: [top === undefined ? 'install Corral again' : `cd ${shellWord(top)} && npm ci`],
+    remedies: [top === undefined ? 'install Corral again' : `cd ${shellQuote(top)} && npm ci`],
   });
 }
 
@@ -92,7 +98,7 @@ function findClone(from: string): Installation {
   const packages = join(from, '..', '..', '..', '..');
   const bins = join('node_modules', '.bin');
   const programs: Record<string, string> = {};
-  for (const { name, package: home, place } of ownPrograms) {
+  for (const { name, package: home, place } of builtinPrograms) {
     if (place === 'component image' || place === 'installation') continue;
     // Not by the links of npm, which lack what is newer than the last `npm ci`.
     const file = join('packages', home, 'bin', `${name}.js`);

@@ -3,10 +3,10 @@
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import { ownPrograms } from '@corral/kit';
+import { builtinPrograms } from '@corral/kit';
 import type { Installation } from './installation.js';
 
-const store = ownPrograms[0];
+const store = builtinPrograms[0];
 
 /** 12 hex digits, the same for the same code; undefined where no store is installed, or a build is under way. */
 export function codeOfStore(installation: Installation): string | undefined {

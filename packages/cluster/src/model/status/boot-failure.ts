@@ -1,5 +1,5 @@
 // The errors of a node that does not come up: which one, why, and the end of its log.
-import { ClusterError, joined } from '@corral/kit';
+import { ClusterError, joinRemedies } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import { nameFlag } from './missing.js';
 import type { NodeHandle, NodeState } from '../runtime/runtime.js';
@@ -86,7 +86,9 @@ export function undoneError(error: unknown, again?: Remedy): unknown {
   const isInside = 'node' in error.details || 'container' in error.details;
   if (!isInside || look === undefined || !['E_FAILED', 'E_TIMEOUT'].includes(error.code))
     return error;
-  return error.withRemedies(again === undefined ? [] : [joined([again, look], '; '), ...others]);
+  return error.withRemedies(
+    again === undefined ? [] : [joinRemedies([again, look], '; '), ...others],
+  );
 }
 
 /** For a node that stays. */

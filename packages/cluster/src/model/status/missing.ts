@@ -1,6 +1,6 @@
 // Why central nodes do not take part, in words, and the command that brings each back. The status
 // without a quorum and the refusal of a membership change say the same. Pure, also for pages in a browser.
-import { joined } from '@corral/kit/page';
+import { joinRemedies } from '@corral/kit/page';
 import type { NameFlag, Remedy } from '@corral/kit/page';
 import { blockedLinks } from '@corral/trials/faults';
 import type { FaultRecord } from '@corral/trials/faults';
@@ -100,7 +100,7 @@ export function bringBack(missing: readonly MissingNode[], cluster: string): rea
   const rest = each.filter((one) => !heals.includes(one) && !starts.includes(one));
   const few: readonly Remedy[] =
     heals.length > healedMax ? [`corral fault heal --all${nameFlag(cluster)}`] : heals;
-  const line = joined([...few, ...starts]);
+  const line = joinRemedies([...few, ...starts]);
   return few.length + starts.length === 0 ? rest : [line, ...rest];
 }
 
@@ -135,7 +135,7 @@ export function replaceNode({ name, role }: NodePlan, cluster: string): Remedy {
     `corral node add --role ${role}${flag}`,
     `corral node rm ${name}${flag}`,
   ];
-  return joined(role === 'worker' ? steps : steps.reverse());
+  return joinRemedies(role === 'worker' ? steps : steps.reverse());
 }
 
 /** With those that may only be slow. */

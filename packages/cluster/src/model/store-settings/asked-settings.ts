@@ -3,11 +3,11 @@
 import { ClusterError, nearestName, parseGoBoolean } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import {
-  contradictionIn,
-  judgeSetting,
+  findContradiction,
+  checkSetting,
   needsV3,
-  settingNamed,
-  variableOf,
+  resolveSettingName,
+  flagToEnvVar,
 } from '@corral/kv-raft/settings';
 import { placeOf } from '../plan/cloud-config.js';
 import type {
@@ -37,11 +37,11 @@ export function askedSet({
   const asked = Object.entries(member.environment)
     .filter(([variable]) => !ofOptions.includes(variable))
     .filter(([variable, value]) => variable !== defaultsVariable || value !== usualDefaults(member))
-    .map(([variable, value]) => [settingNamed(variable), value] as const)
+    .map(([variable, value]) => [resolveSettingName(variable), value] as const)
     // Earlier releases stored it, and ignored it.
     .filter((setting) => etcd !== undefined || !turnsV2Off(setting))
     // The node has its name there, and an added member how it joined.
-    .filter(([name, value]) => judgeSetting(name, value, 'corral').kind !== 'own');
+    .filter(([name, value]) => checkSetting(name, value, 'corral').kind !== 'own');
   return asked.length === 0 ? undefined : Object.fromEntries(asked);
 }
 
@@ -57,7 +57,7 @@ export function withSet(node: NodePlan, set: Settings): NodePlan {
 
 /** With names of flags, whether they were given as these or as variables. */
 export function entriesOf(set: Settings): readonly Setting[] {
-  return Object.entries(set).map(([name, value]) => [settingNamed(name), String(value)]);
+  return Object.entries(set).map(([name, value]) => [resolveSettingName(name), String(value)]);
 }
 
 /** What is asked for and is otherwise now, by names of flags. */
@@ -67,7 +67,7 @@ export function changedBy(
 ): readonly { readonly name: string; readonly before: string; readonly value: string }[] {
   const central = nodes.filter(({ role }) => role === 'central').map(storeVariables);
   return entriesOf(set).flatMap(([name, value]) => {
-    const now = central.map((one) => one?.get(variableOf(name)) ?? '');
+    const now = central.map((one) => one?.get(flagToEnvVar(name)) ?? '');
     const before = now.find((one) => one !== value);
     return before === undefined ? [] : [{ name, before, value }];
   });
@@ -82,7 +82,7 @@ export function setOptions(set: Settings): readonly string[] {
 export function checkSet(spec: ClusterSpec, commandWith: CommandWith): void {
   const { set = {}, store = 'corral' } = spec;
   for (const [name, value] of entriesOf(set)) {
-    const judged = judgeSetting(name, value, store);
+    const judged = checkSetting(name, value, store);
     if (judged.kind === 'wrong') throw refusal([name, value], `must be ${judged.wanted}`);
     if (judged.kind === 'own') {
       throw refusal([name, value], 'this setting is different for each member', [
@@ -90,7 +90,7 @@ export function checkSet(spec: ClusterSpec, commandWith: CommandWith): void {
       ]);
     }
     // The store would read an empty value as 2.3, which is not the default of a new cluster.
-    if (variableOf(name) === defaultsVariable && value === '' && store === 'corral') {
+    if (flagToEnvVar(name) === defaultsVariable && value === '' && store === 'corral') {
       throw refusal([name, value], 'must be 3.6 or 2.3', [
         'set a version: --set defaults=3.6',
         'omit it when you create a cluster',
@@ -167,7 +167,7 @@ function whyIdle(
   nodes: readonly NodePlan[],
   { store = 'corral', from }: Pick<ClusterSpec, 'store' | 'from'>,
 ): string | undefined {
-  const judged = judgeSetting(name, value, store);
+  const judged = checkSetting(name, value, store);
   if (judged.kind === 'idle') return judged.why;
   if (name.startsWith('proxy-')) {
     return "--set applies to members, and only proxies read this setting. Set it in the workers' cloud-config";
@@ -198,14 +198,14 @@ function inspectMember(node: NodePlan, set: Settings, store: StoreKind): readonl
     if (asked[variable] !== undefined) {
       return inFiles.has(variable) ? [{ text: `${setting} overrides --set` }] : [];
     }
-    const judged = judgeSetting(settingNamed(variable), value, store);
+    const judged = checkSetting(resolveSettingName(variable), value, store);
     switch (judged.kind) {
       case 'idle':
         return [{ text: `${setting} has no effect: ${judged.why}` }];
       case 'unknown': {
         if (store === 'etcd') return [];
         const { nearest } = judged;
-        const meant = nearest === undefined ? '' : `; did you mean ${variableOf(nearest)}?`;
+        const meant = nearest === undefined ? '' : `; did you mean ${flagToEnvVar(nearest)}?`;
         return [{ text: `${setting} has no effect: etcd has no such variable${meant}` }];
       }
       case 'wrong':
@@ -214,16 +214,16 @@ function inspectMember(node: NodePlan, set: Settings, store: StoreKind): readonl
         return [];
       case 'counts': {
         const isRead =
-          store === 'etcd' || !needsV3(settingNamed(variable)) || servesV3({ nodes: [node] });
+          store === 'etcd' || !needsV3(resolveSettingName(variable)) || servesV3({ nodes: [node] });
         return isRead ? [] : [{ text: `${setting} has no effect: ${withoutV3}` }];
       }
     }
   });
-  const why = contradictionIn(new Map([...(storeVariables(node) ?? []), ...inFiles]));
+  const why = findContradiction(new Map([...(storeVariables(node) ?? []), ...inFiles]));
   if (why === undefined) return warnings;
   throw new ClusterError('E_CONFIG', `the store on ${node.name} would not start: ${why}`);
 }
 
 function variablesOf(set: Settings): Readonly<Record<string, string>> {
-  return Object.fromEntries(entriesOf(set).map(([name, value]) => [variableOf(name), value]));
+  return Object.fromEntries(entriesOf(set).map(([name, value]) => [flagToEnvVar(name), value]));
 }

@@ -1,5 +1,5 @@
 // The unit that runs a node's store, whichever store that is, and what the cluster tells it. Pure.
-import { quotedWord } from '@corral/kit';
+import { quoteUnitFileWord } from '@corral/kit';
 import type { NodePlan } from '../plan/cluster-plan.js';
 
 /** CoreOS's name of it. */
@@ -20,6 +20,8 @@ export function storeDropIn(
   const program =
     command.length === 0 ? '' : `User=root\nExecStart=\nExecStart=${command.join(' ')}\n`;
   const first = before === '' ? '' : `ExecStartPre=${before}\n`;
-  const lines = values.map(([name, value]) => `Environment=${quotedWord(`${name}=${value}`)}\n`);
+  const lines = values.map(
+    ([name, value]) => `Environment=${quoteUnitFileWord(`${name}=${value}`)}\n`,
+  );
   return `[Service]\n${program}${first}${lines.join('')}`;
 }

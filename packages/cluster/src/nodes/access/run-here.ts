@@ -5,7 +5,7 @@ import type { ChildProcess } from 'node:child_process';
 import { constants } from 'node:os';
 import { PassThrough, pipeline } from 'node:stream';
 import type { Readable, Writable } from 'node:stream';
-import { ClusterError, startableWords, systemClock, systemErrorCode } from '@corral/kit';
+import { ClusterError, toSpawnableArgs, systemClock, systemErrorCode } from '@corral/kit';
 import type { Ends } from './access.js';
 import { machineEnvironment } from '../../model/programs/installation.js';
 import type { Environment } from '../../model/runtime/provider.js';
@@ -31,7 +31,7 @@ export function runHere(
     readonly isAlone?: boolean;
   },
 ): Promise<number> {
-  const [file = '', ...rest] = startableWords([...(options.by ?? []), ...words]);
+  const [file = '', ...rest] = toSpawnableArgs([...(options.by ?? []), ...words]);
   return new Promise((resolve, reject) => {
     const { stdin, stdout, stderr } = ends;
     const child = spawn(file, rest, {

@@ -7,7 +7,7 @@ import type { Readable } from 'node:stream';
 import { dirname, join, relative } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { ClusterError } from '@corral/kit';
-import { resolveBelow } from '@corral/units';
+import { resolveInRoot } from '@corral/units';
 import type { FileKind, FileSide } from './access.js';
 import { leadsOut } from '../process/environment/node-paths.js';
 import { programError } from './run-here.js';
@@ -19,7 +19,7 @@ const changedMeanwhile = 1;
 /** Links on the way are followed as on the node: no path leads out of `root`. */
 export function filesBelow(root: string, prefix: string): FileSide {
   const place = (path: string, followLast: boolean): string =>
-    resolveBelow(root, path, { followLast });
+    resolveInRoot(root, path, { followLast });
   return {
     prefix,
     kindOf: (path, { follow }) => Promise.resolve(kindOf(place(path, follow))),

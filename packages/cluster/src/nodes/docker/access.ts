@@ -2,7 +2,7 @@
 // are its journal. The engine is only asked when something is done.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { ClusterError, startableWords } from '@corral/kit';
+import { ClusterError, toSpawnableArgs } from '@corral/kit';
 import { connectEngine, engineMessage } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
 import type Docker from 'dockerode';
@@ -142,7 +142,7 @@ export class DockerAccess implements NodeAccess {
     const tty = isTerminal(ends);
     const own = { CORRAL_NAME: plan.name, CORRAL_NODE_NAME: node.name };
     const term = tty ? { TERM: environment['TERM'] ?? 'xterm' } : {};
-    const line = [leaf, 'sh', '-c', script, 'corral', ...startableWords(words)];
+    const line = [leaf, 'sh', '-c', script, 'corral', ...toSpawnableArgs(words)];
     const container = await this.#container();
     try {
       return await execForUser(container, line, ends, {

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
-import { Listener, localhostAt, resetConnection, unbracketed } from '@corral/kit';
+import { Listener, localhostAddresses, resetConnection, unbracketHost } from '@corral/kit';
 import type { Clock, Prng } from '@corral/kit';
 import { passRule } from '../../model/runtime/runtime.js';
 import { RelayedPair } from '../relay/relayed-pair.js';
@@ -16,14 +16,14 @@ type Seams = {
 
 /** They stay open as long as this thread lives. Throws the system's error. */
 export async function serveLocalPorts(ports: readonly number[], seams: Seams): Promise<void> {
-  const listener = await Listener.open(ports.flatMap(localhostAt));
+  const listener = await Listener.open(ports.flatMap(localhostAddresses));
   listener.serve((accepted) => void forward(accepted, seams));
 }
 
 async function forward(accepted: Socket, { clock, prng, route }: Seams): Promise<void> {
   for (const url of await route()) {
     const { hostname, port } = new URL(url);
-    const address = { host: unbracketed(hostname), port: Number(port) };
+    const address = { host: unbracketHost(hostname), port: Number(port) };
     const target = connect({ ...address, allowHalfOpen: true, noDelay: true });
     try {
       await once(target, 'connect');

@@ -1,6 +1,12 @@
 // Tells without a cluster how a node takes a cloud-config. Loads little.
 export { forecastUnits } from './units.js';
-export type { RehearsedUnit } from '@corral/units';
+export type { DryRunUnit } from '@corral/units';
 export { forecastRole } from './role.js';
 export type { RoleForecast } from './role.js';
 export type { Role, RuntimeKind } from '../../model/plan/cluster-plan.js';
+
+// Deprecated aliases for names that earlier releases exported.
+export type {
+  /** @deprecated Use `DryRunUnit`. */
+  DryRunUnit as RehearsedUnit,
+} from '@corral/units';

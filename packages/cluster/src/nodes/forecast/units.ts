@@ -5,14 +5,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { applyPlan, rootTarget } from '@corral/cloudinit';
 import type { Step, Target } from '@corral/cloudinit';
-import { programsAt } from '@corral/kit';
-import { rehearseBoot } from '@corral/units';
-import type { RehearsedUnit, UnitCommand } from '@corral/units';
+import { programNamesIn } from '@corral/kit';
+import { dryRunBoot } from '@corral/units';
+import type { DryRunUnit, UnitCommand } from '@corral/units';
 import { isServer } from '../process/environment/mapping.js';
 import { writeShippedFiles, writeShippedUnits } from '../process/shipped-system.js';
 
 const programs = Object.fromEntries(
-  programsAt('everywhere', 'process nodes').map((name) => [name, name]),
+  programNamesIn('everywhere', 'process nodes').map((name) => [name, name]),
 );
 const machineId = '0'.repeat(32);
 const ofUnits = /^\/(etc|run)\/systemd\//;
@@ -21,7 +21,7 @@ const ofUnits = /^\/(etc|run)\/systemd\//;
 export async function forecastUnits(
   steps: readonly Step[],
   hostname = 'localhost',
-): Promise<readonly RehearsedUnit[]> {
+): Promise<readonly DryRunUnit[]> {
   const root = mkdtempSync(join(tmpdir(), 'corral-forecast-'));
   try {
     writeShippedUnits(root);
@@ -42,7 +42,7 @@ export async function forecastUnits(
     await applyPlan(asked, target, { onFailure: () => undefined });
     const specifiers = { hostname, machineId, bootId: machineId };
     const isOwnServer = (path: string): boolean => isServer(path, root, programs);
-    return rehearseBoot({ root, mapping: { specifiers, isOwnServer } }, commands);
+    return dryRunBoot({ root, mapping: { specifiers, isOwnServer } }, commands);
   } finally {
     rmSync(root, { recursive: true, force: true });
   }

@@ -1,5 +1,11 @@
 // Takes a port of localhost that the user has named. It only binds: what listens there may hold real data.
-import { ClusterError, Listener, errorMessage, localhostAt, systemErrorCode } from '@corral/kit';
+import {
+  ClusterError,
+  Listener,
+  errorMessage,
+  localhostAddresses,
+  systemErrorCode,
+} from '@corral/kit';
 import { findHolder } from './preflight.js';
 
 /** Throws ClusterError E_PORT_TAKEN. */
@@ -11,7 +17,7 @@ export async function takeLocalPort(port: number): Promise<Listener> {
         (await Listener.open([{ host, port, isOptional: true }])).close();
       }
     }
-    return await Listener.open(localhostAt(port));
+    return await Listener.open(localhostAddresses(port));
   } catch (error) {
     throw localPortError(port, error);
   }

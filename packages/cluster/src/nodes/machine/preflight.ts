@@ -2,7 +2,7 @@
 // there space? The first failure says who is in the way.
 import { statfsSync } from 'node:fs';
 import { createServer } from 'node:net';
-import { ClusterError, systemClock, systemErrorCode, unbracketed } from '@corral/kit';
+import { ClusterError, systemClock, systemErrorCode, unbracketHost } from '@corral/kit';
 import { checkCentralNodes } from '../../model/make-plan/central-check.js';
 import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
 import { nodeUrls } from '../../model/store-settings/store-urls.js';
@@ -69,7 +69,7 @@ export async function requirePorts(node: NodePlan, then = ''): Promise<number> {
   const { client, peer } = nodeUrls(node);
   const urls = [...client, ...peer].map((url) => new URL(url));
   for (const { hostname, port } of urls) {
-    await tryListen(unbracketed(hostname), Number(port), then);
+    await tryListen(unbracketHost(hostname), Number(port), then);
   }
   return urls.length;
 }

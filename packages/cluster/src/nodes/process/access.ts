@@ -2,7 +2,7 @@
 // environment, its root as folder, and its files in place of the machine's; logs are files.
 import { existsSync, readdirSync, mkdirSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { ClusterError, errorMessage, shellWord } from '@corral/kit';
+import { ClusterError, errorMessage, shellQuote } from '@corral/kit';
 import { controlVariable } from '@corral/units';
 import type {
   AccessOptions,
@@ -212,7 +212,7 @@ export class ProcessAccess implements NodeAccess {
 function layNodePrograms(folder: string, programs: OwnPrograms): string {
   const place = join(folder, 'bin');
   const texts = Object.entries(programs).map(([name, file]) => {
-    const words = [process.execPath, file].map(shellWord).join(' ');
+    const words = [process.execPath, file].map(shellQuote).join(' ');
     return [name, `#!/bin/sh\nexec ${words} "$@"\n`] as const;
   });
   const power = powerPrograms(join(place, 'systemctl'));

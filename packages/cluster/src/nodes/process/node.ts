@@ -7,9 +7,9 @@ import {
   Supervisor,
   controlSocket,
   controlVariable,
-  filesBelow,
-  isOfSupervisor,
-  logsIn,
+  openUnitFiles,
+  isSupervisorLine,
+  openUnitLogs,
   serveControl,
 } from '@corral/units';
 import type { InsideMapping, UnitState } from '@corral/units';
@@ -228,7 +228,7 @@ export class ProcessNode implements NodeHandle {
 
   lastLogLines(count: number, unit = storeUnit): Promise<readonly string[]> {
     const path = join(this.#options.logFolder, `${unit}.log`);
-    return Promise.resolve(lastLines(path, count, { fits: (line) => !isOfSupervisor(line) }));
+    return Promise.resolve(lastLines(path, count, { fits: (line) => !isSupervisorLine(line) }));
   }
 
   #createSupervisor(): Supervisor {
@@ -296,8 +296,8 @@ export class ProcessNode implements NodeHandle {
   async #openControl({ manager }: Supervisor): Promise<CallServer | undefined> {
     const control = {
       units: manager,
-      files: filesBelow(this.#root),
-      logs: logsIn(this.#options.logFolder),
+      files: openUnitFiles(this.#root),
+      logs: openUnitLogs(this.#options.logFolder),
       power: {
         reboot: () => this.#begin('reboots', () => this.reboot()),
         turnOff: () => this.#begin('powers off', () => this.stop()),

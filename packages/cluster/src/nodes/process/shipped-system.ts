@@ -3,7 +3,7 @@
 import { existsSync, mkdirSync, writeFileSync, renameSync, chownSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { shippedFiles, shippedUnits } from '@corral/images/shipped';
-import { resolveBelow, writeUnit } from '@corral/units';
+import { resolveInRoot, writeUnit } from '@corral/units';
 
 /** Users and groups that a node of CoreOS has before any cloud-config, with CoreOS's numbers. */
 const accounts = {
@@ -38,7 +38,7 @@ nobody:x:65534:
 /** Files that are there stay. */
 export function writeAccounts(root: string): void {
   writeMissing(root, accounts);
-  const home = resolveBelow(root, '/home/core');
+  const home = resolveInRoot(root, '/home/core');
   if (existsSync(home)) return;
   mkdirSync(home, { recursive: true });
   try {
@@ -62,13 +62,13 @@ export function writeShippedFiles(root: string, more: Readonly<Record<string, st
 
 function writeMissing(root: string, files: Readonly<Record<string, string>>): void {
   for (const [path, text] of Object.entries(files)) {
-    if (!existsSync(resolveBelow(root, path))) writeBelow(root, path, text);
+    if (!existsSync(resolveInRoot(root, path))) writeBelow(root, path, text);
   }
 }
 
 /** A unit can have put a link anywhere. */
 export function writeBelow(root: string, path: string, text: string): void {
-  const target = resolveBelow(root, path);
+  const target = resolveInRoot(root, path);
   mkdirSync(dirname(target), { recursive: true });
   writeFileSync(target, text);
 }
@@ -77,5 +77,5 @@ export function writeBelow(root: string, path: string, text: string): void {
 export function replaceBelow(root: string, path: string, text: string): void {
   const staged = `${path}.new`;
   writeBelow(root, staged, text);
-  renameSync(resolveBelow(root, staged), resolveBelow(root, path));
+  renameSync(resolveInRoot(root, staged), resolveInRoot(root, path));
 }

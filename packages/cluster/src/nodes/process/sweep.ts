@@ -1,7 +1,7 @@
 // The remains of a killed keeper: processes that carry a cluster's mark in their environment; and those of killed
 // tests, which were started with a temporary folder of the tests.
 import { readFileSync, readdirSync } from 'node:fs';
-import { isAlive, showsProcesses } from '@corral/kit';
+import { isAlive, hasProcFs } from '@corral/kit';
 import { markVariable } from './environment/node-environment.js';
 
 export type Leftover = {
@@ -13,7 +13,7 @@ export type Leftover = {
 /** Processes of the cluster in `folder`, or of any cluster below it. */
 export function findLeftovers(folder: string): readonly Leftover[] {
   const found: Leftover[] = [];
-  if (!showsProcesses()) return found;
+  if (!hasProcFs()) return found;
   for (const name of readdirSync('/proc')) {
     if (!/^\d+$/.test(name) || Number(name) === process.pid) continue;
     const mark = readMark(name);
@@ -27,7 +27,7 @@ export function findLeftovers(folder: string): readonly Leftover[] {
 
 /** Processes that were started with this temporary folder. */
 export function findUsers(folder: string): readonly { readonly pid: number }[] {
-  if (!showsProcesses()) return [];
+  if (!hasProcFs()) return [];
   return readdirSync('/proc').flatMap((name) => {
     const pid = Number(name);
     if (!/^\d+$/.test(name) || pid === process.pid) return [];

@@ -1,5 +1,5 @@
 // The reboot lock of a cluster in memory, with one place.
-import type { LockStatus, Locked } from '@corral/locksmith';
+import type { LockStatus, LockResult } from '@corral/locksmith';
 import type { NodePlan } from '../../../src/model/plan/cluster-plan.js';
 import type { GroupLock } from '../../../src/keeper/upgrade/turn.js';
 
@@ -32,7 +32,7 @@ export class FakeLock implements GroupLock {
     this.#refusalsLeft = refusals;
   }
 
-  async lock(id: string, reason: string): Promise<Locked> {
+  async lock(id: string, reason: string): Promise<LockResult> {
     if (this.#holder?.id === id) return { kind: 'held' };
     if (this.#holder !== undefined) {
       this.onFull();

@@ -1,7 +1,7 @@
 // What is said of an installation that lacks a program.
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ownPrograms } from '@corral/kit';
+import { builtinPrograms } from '@corral/kit';
 import { expect, it } from 'vitest';
 import { requirePrograms } from '../../../src/model/programs/installation.js';
 import { temporaryFolder } from '../../support/folder.js';
@@ -12,7 +12,7 @@ const packages = 'packages';
 function installation(): string {
   const folder = temporaryFolder();
   writeFileSync(join(folder, 'package-lock.json'), '{}');
-  for (const { name, package: home } of ownPrograms) {
+  for (const { name, package: home } of builtinPrograms) {
     const place = join(folder, packages, home);
     for (const part of ['bin', 'dist']) mkdirSync(join(place, part), { recursive: true });
     writeFileSync(join(place, 'bin', `${name}.js`), `import '../dist/${name}.js';\n`);

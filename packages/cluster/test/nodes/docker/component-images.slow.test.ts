@@ -10,7 +10,7 @@ import { writers } from '@corral/export';
 import { buildImages, removeImages } from '@corral/images';
 import type { BuiltImage } from '@corral/images';
 import { findTool, poll, systemClock } from '@corral/kit';
-import { makeAuthority, opensslFound, tellNotTested } from '@corral/kit/testing';
+import { createTestAuthority, hasOpenssl, reportNotTested } from '@corral/kit/testing';
 import { execIn } from '../../../src/nodes/docker/inside/exec.js';
 import { tarOf } from '../../../src/nodes/docker/archive/tar.js';
 import type { PutFile } from '../../../src/nodes/docker/archive/tar.js';
@@ -23,7 +23,7 @@ const engine = await engineHere();
 const minutes = 60_000;
 const compose = findTool('docker-compose', process.env, []);
 if (engine !== undefined && compose === undefined) {
-  tellNotTested('exported files are not run here: docker-compose is not installed');
+  reportNotTested('exported files are not run here: docker-compose is not installed');
 }
 
 type Running = {
@@ -115,11 +115,11 @@ describe.runIf(engine !== undefined)('a component image', () => {
     },
   );
 
-  it.runIf(opensslFound)(
+  it.runIf(hasOpenssl)(
     'etcd2 is healthy where clients need certificates',
     { timeout: minutes },
     async () => {
-      const authority = makeAuthority(temporaryFolder());
+      const authority = createTestAuthority(temporaryFolder());
       const own = authority.issue('etcd');
       const files = Object.entries({ ca: authority.cert, ...own }).map(([name, path]) => ({
         path: `/tls/${name}`,

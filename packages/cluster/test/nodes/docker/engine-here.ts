@@ -3,7 +3,7 @@
 import { findNodeImage } from '@corral/images';
 import { findEngine } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
-import { tellNotTested } from '@corral/kit/testing';
+import { reportNotTested } from '@corral/kit/testing';
 import { chooseRuntime } from '../../../src/nodes/choose.js';
 
 export type ContainersHere = { readonly engine: Engine; readonly image: string };
@@ -26,5 +26,5 @@ export async function engineHere(): Promise<Engine | undefined> {
 /** In the words of `--runtime auto`, as all tests say it. */
 async function tellWhy(): Promise<void> {
   const { why } = await chooseRuntime(process.env);
-  tellNotTested(`containers are not tested here: ${why}`);
+  reportNotTested(`containers are not tested here: ${why}`);
 }

@@ -2,7 +2,7 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
-import { tellNotTested } from '@corral/kit/testing';
+import { reportNotTested } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { ensureSshKey, generateSshKey } from '../../../src/nodes/docker/ssh-key.js';
 import { temporaryFolder } from '../../support/folder.js';
@@ -13,7 +13,7 @@ function folder(): string {
 }
 
 const hasKeygen = spawnSync('ssh-keygen', ['-?']).error === undefined;
-if (!hasKeygen) tellNotTested('keys are not read back: there is no ssh-keygen');
+if (!hasKeygen) reportNotTested('keys are not read back: there is no ssh-keygen');
 
 describe('the key of a cluster', () => {
   it('is made once, for its owner only', () => {

@@ -1,7 +1,7 @@
 // systemd itself as a manager of units, in a node.
-import { systemctlUnits } from '@corral/units';
-import type { Run } from '@corral/units';
-import { managerRules } from '@corral/units/testing';
+import { systemctlUnitManager } from '@corral/units';
+import type { ProgramRunner } from '@corral/units';
+import { managerContractTests } from '@corral/units/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { execIn } from '../../../src/nodes/docker/inside/exec.js';
 import { containersHere } from './engine-here.js';
@@ -12,7 +12,7 @@ const here = await containersHere();
 
 describe.runIf(here !== undefined)('systemd', () => {
   let node: Node;
-  const run: Run = async (program, words, { input } = {}) => {
+  const run: ProgramRunner = async (program, words, { input } = {}) => {
     const line = [program, ...words];
     const { code, stdout, stderr } = await execIn(here!.engine, node.container.id, line, input);
     return { code, output: `${stdout}${stderr}` };
@@ -24,10 +24,10 @@ describe.runIf(here !== undefined)('systemd', () => {
   });
   afterAll(() => node[Symbol.asyncDispose]());
 
-  it.each(managerRules)('$name', ({ check }) => check(systemctlUnits(run)));
+  it.each(managerContractTests)('$name', ({ check }) => check(systemctlUnitManager(run)));
 
   it('enables a unit with [Install], and leaves no file of one that it cannot read', async () => {
-    const units = systemctlUnits(run);
+    const units = systemctlUnitManager(run);
     const wants = '/run/systemd/system/multi-user.target.wants';
     const text = '[Service]\nExecStart=/bin/true\n[Install]\nWantedBy=multi-user.target\n';
 

@@ -1,7 +1,7 @@
 // Real etcds as members: the machine's own, where it has one. Faults of nodes and links act on them.
 import { once } from 'node:events';
 import { connect } from 'node:net';
-import { tellNotTested } from '@corral/kit/testing';
+import { reportNotTested } from '@corral/kit/testing';
 import { describe } from 'vitest';
 import type { Cluster } from '../../../src/client/cluster.js';
 import { findEtcd } from '../../../src/nodes/machine/real-etcd.js';
@@ -13,7 +13,7 @@ const missing = await findEtcd({ ...spec, store }, process.env).then(
   () => undefined,
   (error: unknown) => String(error),
 );
-if (missing !== undefined) tellNotTested(`real etcds are no members here: ${missing}`);
+if (missing !== undefined) reportNotTested(`real etcds are no members here: ${missing}`);
 
 /** The answer of a node's store to a request of the v3 API. */
 async function ask(cluster: Cluster, node: string, path: string, message: object): Promise<string> {

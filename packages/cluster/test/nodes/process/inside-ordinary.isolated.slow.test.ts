@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { accessSync, chownSync, constants, mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { tellNotTested } from '@corral/kit/testing';
+import { reportNotTested } from '@corral/kit/testing';
 import { describe } from 'vitest';
 import { describeLife } from './inside-life.contract.js';
 import { describeServices } from './inside-services.contract.js';
@@ -37,7 +37,7 @@ function becomeOrdinary(): string | undefined {
 
 const missing = isRoot ? becomeOrdinary() : 'the tests run as one already';
 if (missing !== undefined && isRoot) {
-  tellNotTested(`units of an ordinary user's nodes, while root runs the tests: ${missing}`);
+  reportNotTested(`units of an ordinary user's nodes, while root runs the tests: ${missing}`);
 }
 describe.runIf(missing === undefined)('after root has become nobody in particular', () => {
   describeInside('an ordinary user', startNode);

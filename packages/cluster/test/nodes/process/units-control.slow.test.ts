@@ -1,8 +1,8 @@
 // The units of a node that is a folder, as its own programs manage them.
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { controlSocket, unitsOfThisNode } from '@corral/units';
-import { managerRules } from '@corral/units/testing';
+import { controlSocket, localUnitManager } from '@corral/units';
+import { managerContractTests } from '@corral/units/testing';
 import { describe, expect, it } from 'vitest';
 import { controlSocketOf } from '../../../src/nodes/process/environment/node-environment.js';
 import { oneshot, startNode, until } from '../../support/process-node.js';
@@ -15,7 +15,8 @@ describe('the socket of a node', () => {
     const socket = controlSocketOf(root);
 
     expect(log('a')).toBe(`${controlSocket}\n`);
-    for (const { check } of managerRules) await check(unitsOfThisNode({ CORRAL_UNITS: socket }));
+    for (const { check } of managerContractTests)
+      await check(localUnitManager({ CORRAL_UNITS: socket }));
     await node.stop();
     expect(existsSync(socket)).toBe(false);
     await node.start();

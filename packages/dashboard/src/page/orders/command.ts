@@ -1,6 +1,6 @@
 // The command that does the same as a click. Pure.
 import { nameFlag } from '@corral/cluster/status';
-import { shellWord } from '@corral/kit/page';
+import { shellQuote } from '@corral/kit/page';
 import { measures, measuresOf, sidesOf, wholeFaults } from '@corral/trials/faults';
 import type { Fault, LinkFault } from '@corral/trials/faults';
 import { percentOf } from '@corral/cluster/words';
@@ -9,7 +9,7 @@ import type { Order } from './order.js';
 /** One line for a shell; several commands where no single one does it. */
 export function commandOf(order: Order, cluster: string): string {
   const corral = (...words: readonly string[]): string =>
-    `corral ${words.map(shellWord).join(' ')}${nameFlag(cluster)}`;
+    `corral ${words.map(shellQuote).join(' ')}${nameFlag(cluster)}`;
   switch (order.kind) {
     case 'fault':
       return faultWords(order.spec)

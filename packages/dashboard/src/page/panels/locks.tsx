@@ -1,5 +1,5 @@
 // The panel of reboot locks: who may reboot, and how a lock is released that its machine will not give back.
-import { shellWord } from '@corral/kit/page';
+import { shellQuote } from '@corral/kit/page';
 import type { Locks as LockList } from '../../server/wire.js';
 import { Command, ErrorLine, Waiting } from '../common/pieces.js';
 import { now, standing } from '../common/state.js';
@@ -58,6 +58,6 @@ function stateOf(max: number, held: number): string {
 function release(group: string, id: string): string {
   const nodes = standing.value?.status.nodes ?? [];
   const helper = nodes.find(({ role, state }) => role === 'central' && state === 'running');
-  const which = group === '' ? '' : ` -group ${shellWord(group)}`;
-  return corral(`exec ${helper?.name ?? 'n1'}`, `-- locksmithctl${which} unlock ${shellWord(id)}`);
+  const which = group === '' ? '' : ` -group ${shellQuote(group)}`;
+  return corral(`exec ${helper?.name ?? 'n1'}`, `-- locksmithctl${which} unlock ${shellQuote(id)}`);
 }

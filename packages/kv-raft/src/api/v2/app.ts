@@ -2,28 +2,35 @@
 // ServeMux, a request with a non-canonical path is redirected, not executed.
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
 import { errorMessage, pathForLog } from '@corral/kit';
-import type { Clock, Logger, WholeRequest } from '@corral/kit';
+import type { Clock, Logger, FastPathRequest } from '@corral/kit';
 import { AuthChanges } from './auth-changes.js';
-import { Gate, rootOfBoth } from '../../auth/gate.js';
+import { Gate, combineRootGates } from '../../auth/gate.js';
 import { BcryptHasher } from '../../auth/hasher.js';
 import type { PasswordHasher } from '../../auth/hasher.js';
 import { Passwords } from '../../auth/passwords.js';
 import type { Backend } from '../../member/backend.js';
 import type { MemberMetrics } from '../../member/member-metrics.js';
 import { handleAuth } from './auth-routes.js';
-import { Doubts } from './doubts.js';
+import { SuspiciousRequests } from './doubts.js';
 import { unescape } from './form.js';
 import { HttpMetrics } from './http-metrics.js';
-import type { Answerer } from './fast-path.js';
-import { answerKeys, formBytesOf, giveInPieces, handleKeys } from './keys-routes.js';
-import type { KeysOptions, Told } from './keys-routes.js';
-import { LongAnswers } from './long-answers.js';
+import type { FastPathHandler } from './fast-path.js';
+import { executeKeysRequest, formBytesLimit, startStreaming, handleKeys } from './keys-routes.js';
+import type { KeysOptions, KeysResult } from './keys-routes.js';
+import { LargeResponses } from './long-answers.js';
 import { handleMembers } from './members-routes.js';
-import { failedAnswer, plainType, send, sendApiError, sendPlain, sendText } from './reply.js';
-import type { Answer } from './reply.js';
+import {
+  internalErrorResponse,
+  plainTextType,
+  send,
+  sendApiError,
+  sendPlainError,
+  sendText,
+} from './reply.js';
+import type { BufferedResponse } from './reply.js';
 import { handleStatus } from './status-routes.js';
 import type { V3Routes } from './v3-service.js';
-import { refuseHead } from './request-limits.js';
+import { rejectOversizedHead } from './request-limits.js';
 import { noLimits } from '../../config/limits.js';
 import { isWatch } from './watch-reader.js';
 import { Watches } from './watches.js';
@@ -61,7 +68,7 @@ export function createApp(options: AppOptions): App {
   return new App(options);
 }
 
-export class App implements Answerer {
+export class App implements FastPathHandler {
   readonly #options: AppOptions;
   readonly #passwords: Passwords;
   readonly #keys: KeysOptions;
@@ -83,29 +90,28 @@ export class App implements Answerer {
     const { backend, clock, defer, logger, limits = noLimits, commandLine, v3 } = options;
     this.#options = options;
     const metrics = new HttpMetrics(options.metrics);
-    const onOpen = (): void => metrics.watchOpened();
+    const onOpen = (): void => metrics.recordWatch();
     const watches = new Watches({ backend, clock, defer, openMax: limits.watches, onOpen });
     const hasher = options.hasher ?? new BcryptHasher();
     const passwords = new Passwords(hasher, () => backend.auth.revision);
     const gate = new Gate(backend.auth, passwords);
-    const suspiciousRequests = new Doubts({
+    const suspiciousRequests = new SuspiciousRequests({
       strict: options.strictRequests === true,
       clock,
       logger,
     });
     this.#passwords = passwords;
-    const largeResponses = new LongAnswers({ clock, defer });
-    this.#keys = {
-      backend,
-      clock,
-      watches,
-      longAnswers: largeResponses,
-      gate,
-      limits,
-      doubts: suspiciousRequests,
-    };
+    const largeResponses = new LargeResponses({ clock, defer });
+    this.#keys = { backend, clock, watches, largeResponses, gate, limits, suspiciousRequests };
     this.#auth = { backend, gate, changes: new AuthChanges(backend, passwords), logger };
-    this.#status = { backend, gate: rootOfBoth(gate, v3?.root), clock, commandLine, metrics, v3 };
+    this.#status = {
+      backend,
+      gate: combineRootGates(gate, v3?.root),
+      clock,
+      commandLine,
+      metrics,
+      v3,
+    };
     const headLimits = limits.headBytes + limits.urlBytes + limits.headers;
     this.#allowsFastPath =
       options.servesV2 !== false && headLimits + options.corsOrigins.length === 0;
@@ -117,7 +123,7 @@ export class App implements Answerer {
 
   /** The number of requests that await a response, excluding watches. */
   get pending(): number {
-    return this.#openResponses.size + this.#pendingFastPathCount + this.#keys.longAnswers.size;
+    return this.#openResponses.size + this.#pendingFastPathCount + this.#keys.largeResponses.size;
   }
 
   /** The number of requests that were rejected since `drain` was called. */
@@ -126,9 +132,9 @@ export class App implements Answerer {
   }
 
   answer(
-    request: WholeRequest,
+    request: FastPathRequest,
     createReader: () => WatchReader,
-  ): Answer | 'pieces' | Promise<Answer | 'pieces'> | undefined {
+  ): BufferedResponse | 'pieces' | Promise<BufferedResponse | 'pieces'> | undefined {
     if (!this.#allowsFastPath || this.#isDraining || this.#keys.gate.enabled) return undefined;
     const { method, url, body } = request;
     const target = parseTarget(url);
@@ -136,20 +142,20 @@ export class App implements Answerer {
     const { path, query } = target;
     // A path such as "/v2/keysX" does not name a key.
     if (path.length > 8 && path[8] !== '/') return undefined;
-    if (body.length > formBytesOf(this.#keys.limits)) return undefined;
+    if (body.length > formBytesLimit(this.#keys.limits)) return undefined;
     const { clock } = this.#options;
     const receivedAt = clock.now();
-    this.#status.metrics.received(method);
-    const deliver = (result: Told): Answer | 'pieces' => {
-      const response = giveInPieces(this.#keys, result, createReader);
+    this.#status.metrics.recordRequest(method);
+    const deliver = (result: KeysResult): BufferedResponse | 'pieces' => {
+      const response = startStreaming(this.#keys, result, createReader);
       // Exclude watches from the latency metrics: their duration does not reflect the server's speed.
       if ('watch' in result && response === undefined) return 'pieces';
       const { status = 200 } = response ?? {};
-      this.#status.metrics.answered(method, status, clock.now() - receivedAt);
+      this.#status.metrics.recordResponse(method, status, clock.now() - receivedAt);
       return response ?? 'pieces';
     };
     try {
-      const result = answerKeys(this.#keys, request, { method, path, query, body });
+      const result = executeKeysRequest(this.#keys, request, { method, path, query, body });
       if (!(result instanceof Promise)) return deliver(result);
       this.#pendingFastPathCount += 1;
       return result
@@ -169,7 +175,7 @@ export class App implements Answerer {
     const target = isHttp1(request) ? parseTarget(request.url ?? '/') : undefined;
     if (target === undefined) {
       response.shouldKeepAlive = false;
-      sendText(response, 400, ['Content-Type', plainType], '400 Bad Request');
+      sendText(response, 400, ['Content-Type', plainTextType], '400 Bad Request');
       return;
     }
     addCors(corsOrigins, request, response);
@@ -178,7 +184,7 @@ export class App implements Answerer {
       response.end();
     } else if (this.#isDraining) {
       this.#rejectWhileDraining(request, response, target.path);
-    } else if (!refuseHead(this.#keys.limits, backend, request, response)) {
+    } else if (!rejectOversizedHead(this.#keys.limits, backend, request, response)) {
       this.#openResponses.add(response);
       this.#route(request, response, target)
         .catch((error: unknown) => this.#onError(request, response, error))
@@ -205,11 +211,11 @@ export class App implements Answerer {
   #recordMetrics({ method = '' }: IncomingMessage, response: ServerResponse): void {
     const { clock } = this.#options;
     const receivedAt = clock.now();
-    this.#status.metrics.received(method);
+    this.#status.metrics.recordRequest(method);
     response.once('finish', () => {
       // Exclude watches from the latency metrics: their duration does not reflect the server's speed.
       if (isWatch(response)) return;
-      this.#status.metrics.answered(method, response.statusCode, clock.now() - receivedAt);
+      this.#status.metrics.recordResponse(method, response.statusCode, clock.now() - receivedAt);
     });
   }
 
@@ -223,7 +229,7 @@ export class App implements Answerer {
     if (cleanPath !== path) {
       redirect(request, response, cleanPath, query);
     } else if (!servesV2 && path.startsWith('/v2/')) {
-      sendPlain(response, 404, '404 page not found\n');
+      sendPlainError(response, 404, '404 page not found\n');
     } else if (path === '/v2/keys' || path.startsWith('/v2/keys/')) {
       await handleKeys(this.#keys, request, response, path, query);
     } else if (path === '/v2/members' || path.startsWith('/v2/members/')) {
@@ -239,7 +245,7 @@ export class App implements Answerer {
       this.#profiling ??= this.#loadProfiling();
       await (await this.#profiling).handle(request, response, path, query);
     } else if (!(await handleStatus(this.#status, request, response, path, query))) {
-      sendPlain(response, 404, '404 page not found\n');
+      sendPlainError(response, 404, '404 page not found\n');
     }
   }
 
@@ -270,10 +276,10 @@ export class App implements Answerer {
     else response.destroy();
   }
 
-  #handleFailure(url: string | undefined, error: unknown): Answer {
+  #handleFailure(url: string | undefined, error: unknown): BufferedResponse {
     const { logger } = this.#options;
     logger.error('a request failed', { path: pathForLog(url), error: errorMessage(error) });
-    return failedAnswer();
+    return internalErrorResponse();
   }
 }
 

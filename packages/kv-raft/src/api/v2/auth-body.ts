@@ -15,7 +15,7 @@ export type RoleRequest = {
 class InvalidBodyError extends Error {}
 
 /** Returns undefined if the body is not JSON or has the wrong shape. */
-export function readUserBody(text: string): UserRequest | undefined {
+export function parseUserBody(text: string): UserRequest | undefined {
   return tryParse(() => {
     const fields = parseFields(JSON.parse(text));
     return {
@@ -29,7 +29,7 @@ export function readUserBody(text: string): UserRequest | undefined {
 }
 
 /** Returns undefined if the body is not JSON or has the wrong shape. */
-export function readRoleBody(text: string): RoleRequest | undefined {
+export function parseRoleBody(text: string): RoleRequest | undefined {
   return tryParse(() => {
     const fields = parseFields(JSON.parse(text));
     return {

@@ -8,7 +8,7 @@ import {
   enabledPath,
   encodeRole,
   encodeUser,
-  firstGuestRole,
+  initialGuestRole,
   guestName,
   rolesPath,
   rootName,
@@ -16,15 +16,15 @@ import {
   withRootRole,
 } from '../../auth/auth-data.js';
 import type { Names, Patterns, Role, User } from '../../auth/auth-data.js';
-import type { Held } from '../../auth/auth-state.js';
+import type { Stored } from '../../auth/auth-state.js';
 import { passwordBytesMax } from '../../auth/hasher.js';
-import { mergeRole, mergeUser, refuse } from '../../auth/merge.js';
-import type { Merged, Refusal, RoleChange } from '../../auth/merge.js';
+import { mergeRole, mergeUser, authError } from '../../auth/merge.js';
+import type { MergeResult, Rejection, RoleChange } from '../../auth/merge.js';
 import type { Passwords } from '../../auth/passwords.js';
 
 /** The request failed in the cluster, for example with a timeout. */
 export type ClusterFailure = { readonly ok: false; readonly failure: RequestFailure };
-export type Changed<T> = { readonly ok: true; readonly value: T } | Refusal | ClusterFailure;
+export type ChangeResult<T> = { readonly ok: true; readonly value: T } | Rejection | ClusterFailure;
 
 export type UserRequest = {
   readonly user: string;
@@ -54,14 +54,14 @@ export class AuthChanges {
   }
 
   /** Fails with 409 if the user already exists. */
-  async createUser({ user, password, roles }: UserRequest): Promise<Changed<User>> {
-    if (password === '') return refuse(400, `Cannot create user ${user} with an empty password`);
+  async createUser({ user, password, roles }: UserRequest): Promise<ChangeResult<User>> {
+    if (password === '') return authError(400, `Cannot create user ${user} with an empty password`);
     const hash = await this.#hash(user, password);
     if (!hash.ok) return hash;
     const newUser = withRootRole({ user, password: hash.value, roles });
     const writeResult = await this.#create(`${usersPath}/${user}`, encodeUser(newUser));
     if (!writeResult.ok && errorCodeOf(writeResult) === 105) {
-      return refuse(409, `User ${user} already exists.`);
+      return authError(409, `User ${user} already exists.`);
     }
     return toChangeResult(newUser, writeResult);
   }
@@ -69,7 +69,7 @@ export class AuthChanges {
   /** Creates the user, or changes the password of an existing one. `created` tells which. */
   async createOrUpdateUser(
     request: UserRequest,
-  ): Promise<{ readonly created: boolean; readonly outcome: Changed<User> }> {
+  ): Promise<{ readonly created: boolean; readonly outcome: ChangeResult<User> }> {
     const barrier = await this.#backend.readBarrier();
     if (!barrier.ok) return { created: false, outcome: barrier };
     const created = this.#backend.auth.user(request.user) === undefined;
@@ -78,7 +78,7 @@ export class AuthChanges {
   }
 
   /** Applies a new password, and grants and revokes roles. */
-  async updateUser({ user, password, grant, revoke }: UserRequest): Promise<Changed<User>> {
+  async updateUser({ user, password, grant, revoke }: UserRequest): Promise<ChangeResult<User>> {
     let newHash: string | undefined;
     if (password !== '') {
       // Check that the user exists before spending time on the hash.
@@ -92,13 +92,13 @@ export class AuthChanges {
     return this.#update({
       path: `${usersPath}/${user}`,
       read: () => this.#backend.auth.user(user),
-      missing: userNotFound(user),
+      notFound: userNotFound(user),
       merge: (existing) => mergeUser(existing, { password: newHash, grant, revoke }),
       encode: encodeUser,
     });
   }
 
-  async deleteUser(name: string): Promise<Changed<undefined>> {
+  async deleteUser(name: string): Promise<ChangeResult<undefined>> {
     const barrier = await this.#backend.readBarrier();
     if (!barrier.ok) return barrier;
     const root = name === rootName ? this.#backend.auth.user(rootName) : undefined;
@@ -106,7 +106,7 @@ export class AuthChanges {
     const path = `${usersPath}/${name}`;
     const writeResult = await this.#delete(path);
     if (!writeResult.ok && errorCodeOf(writeResult) === 100) {
-      return refuse(404, `User ${name} does not exist`);
+      return authError(404, `User ${name} does not exist`);
     }
     if (root === undefined || !writeResult.ok) return toChangeResult(undefined, writeResult);
     // If auth was enabled concurrently, restore root: without it, auth could never be disabled.
@@ -118,47 +118,47 @@ export class AuthChanges {
   }
 
   /** Fails with 409 if the role already exists. */
-  async createRole(role: string, kv: Patterns): Promise<Changed<Role>> {
+  async createRole(role: string, kv: Patterns): Promise<ChangeResult<Role>> {
     if (role === rootName) return cannotModifyRootRole;
     const newRole = { role, kv };
     const writeResult = await this.#create(`${rolesPath}/${role}`, encodeRole(newRole));
     if (!writeResult.ok && errorCodeOf(writeResult) === 105) {
-      return refuse(409, `Role ${role} already exists.`);
+      return authError(409, `Role ${role} already exists.`);
     }
     return toChangeResult(newRole, writeResult);
   }
 
-  updateRole(role: string, change: RoleChange): Promise<Changed<Role>> {
+  updateRole(role: string, change: RoleChange): Promise<ChangeResult<Role>> {
     if (role === rootName) return Promise.resolve(cannotModifyRootRole);
     return this.#update({
       path: `${rolesPath}/${role}`,
       read: () => this.#backend.auth.role(role),
-      missing: refuse(404, `Role ${role} does not exist.`),
+      notFound: authError(404, `Role ${role} does not exist.`),
       merge: (existing) => mergeRole(existing, change),
       encode: encodeRole,
     });
   }
 
-  async deleteRole(name: string): Promise<Changed<undefined>> {
+  async deleteRole(name: string): Promise<ChangeResult<undefined>> {
     if (name === rootName) return cannotModifyRootRole;
     const writeResult = await this.#delete(`${rolesPath}/${name}`);
     if (!writeResult.ok && errorCodeOf(writeResult) === 100) {
-      return refuse(404, `Role ${name} doesn't exist.`);
+      return authError(404, `Role ${name} doesn't exist.`);
     }
     return toChangeResult(undefined, writeResult);
   }
 
   /** Requires a root user. Creates the guest role, with full access, if it does not exist. */
-  async enable(): Promise<Changed<undefined>> {
+  async enable(): Promise<ChangeResult<undefined>> {
     const barrier = await this.#backend.readBarrier();
     if (!barrier.ok) return barrier;
     const { auth } = this.#backend;
-    if (auth.enabled) return refuse(409, 'already enabled');
+    if (auth.enabled) return authError(409, 'already enabled');
     if (auth.user(rootName) === undefined) {
-      return refuse(409, 'No root user available, please create one');
+      return authError(409, 'No root user available, please create one');
     }
     if (auth.role(guestName) === undefined) {
-      const guest = await this.createRole(guestName, firstGuestRole.kv);
+      const guest = await this.createRole(guestName, initialGuestRole.kv);
       if (!guest.ok && !('status' in guest && guest.status === 409)) return guest;
     }
     const enableResult = await this.#setEnabled('true', 'already enabled');
@@ -167,17 +167,20 @@ export class AuthChanges {
     const secondBarrier = await this.#backend.readBarrier();
     if (!secondBarrier.ok || auth.user(rootName) !== undefined) return enableResult;
     await this.#setEnabled('false', 'already disabled');
-    return refuse(409, 'No root user available, please create one');
+    return authError(409, 'No root user available, please create one');
   }
 
-  async disable(): Promise<Changed<undefined>> {
+  async disable(): Promise<ChangeResult<undefined>> {
     const barrier = await this.#backend.readBarrier();
     if (!barrier.ok) return barrier;
-    if (!this.#backend.auth.enabled) return refuse(409, 'already disabled');
+    if (!this.#backend.auth.enabled) return authError(409, 'already disabled');
     return this.#setEnabled('false', 'already disabled');
   }
 
-  async #setEnabled(value: 'true' | 'false', conflictMessage: string): Promise<Changed<undefined>> {
+  async #setEnabled(
+    value: 'true' | 'false',
+    conflictMessage: string,
+  ): Promise<ChangeResult<undefined>> {
     const setupResult = await this.#ensureDirectories();
     if (!setupResult.ok) return toChangeResult(undefined, setupResult);
     const prevValue = value === 'true' ? 'false' : 'true';
@@ -187,23 +190,23 @@ export class AuthChanges {
       prevValue,
       prevIndex: 0,
     });
-    if (!writeResult.ok && errorCodeOf(writeResult) === 101) return refuse(409, conflictMessage);
+    if (!writeResult.ok && errorCodeOf(writeResult) === 101) return authError(409, conflictMessage);
     return toChangeResult(undefined, writeResult);
   }
 
   /** Reads, merges and writes, and retries if a concurrent change wins the compare-and-swap. */
   async #update<T>(target: {
     readonly path: string;
-    readonly read: () => Held<T> | undefined;
-    readonly missing: Refusal;
-    readonly merge: (existing: T) => Merged<T>;
+    readonly read: () => Stored<T> | undefined;
+    readonly notFound: Rejection;
+    readonly merge: (existing: T) => MergeResult<T>;
     readonly encode: (value: T) => string;
-  }): Promise<Changed<T>> {
+  }): Promise<ChangeResult<T>> {
     for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
       const barrier = await this.#backend.readBarrier();
       if (!barrier.ok) return barrier;
       const stored = target.read();
-      if (stored === undefined) return target.missing;
+      if (stored === undefined) return target.notFound;
       const merged = target.merge(stored.value);
       if (!merged.ok) return merged;
       const writeResult = await this.#write({
@@ -218,10 +221,10 @@ export class AuthChanges {
     return { ok: false, failure: 'E_RAFT_TOO_MANY_REQUESTS' };
   }
 
-  async #hash(user: string, password: string): Promise<Changed<string>> {
+  async #hash(user: string, password: string): Promise<ChangeResult<string>> {
     if (Buffer.byteLength(password) > passwordBytesMax) {
       const reason = `bcrypt uses only the first ${passwordBytesMax} bytes`;
-      return refuse(
+      return authError(
         400,
         `The password of user ${user} is too long: ${reason}; choose a shorter one`,
       );
@@ -268,11 +271,11 @@ export class AuthChanges {
   }
 }
 
-const cannotDeleteRootUser = refuse(403, 'Cannot delete root user while auth is enabled.');
-const cannotModifyRootRole = refuse(403, `Cannot modify role ${rootName}: is root role.`);
+const cannotDeleteRootUser = authError(403, 'Cannot delete root user while auth is enabled.');
+const cannotModifyRootRole = authError(403, `Cannot modify role ${rootName}: is root role.`);
 
-function userNotFound(name: string): Refusal {
-  return refuse(404, `User ${name} does not exist.`);
+function userNotFound(name: string): Rejection {
+  return authError(404, `User ${name} does not exist.`);
 }
 
 function keyFields(
@@ -292,7 +295,7 @@ function errorCodeOf(writeResult: Exclude<WriteResult, { readonly ok: true }>): 
   return 'code' in writeResult ? writeResult.code : undefined;
 }
 
-function toChangeResult<T>(value: T, writeResult: WriteResult): Changed<T> {
+function toChangeResult<T>(value: T, writeResult: WriteResult): ChangeResult<T> {
   if (writeResult.ok) return { ok: true, value };
   if ('failure' in writeResult) return writeResult;
   return { ok: false, status: 500, message: `the store rejected the change (${writeResult.code})` };

@@ -2,15 +2,15 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Logger } from '@corral/kit';
 import { readBody } from '@corral/server-kit';
-import type { AuthChanges, Changed } from './auth-changes.js';
+import type { AuthChanges, ChangeResult } from './auth-changes.js';
 import { roleBody } from '../../auth/auth-data.js';
 import type { Role, User } from '../../auth/auth-data.js';
 import type { Gate, RootGate } from '../../auth/gate.js';
 import type { Backend } from '../../member/backend.js';
-import { isEmpty, readRoleBody, readUserBody } from './auth-body.js';
+import { isEmpty, parseRoleBody, parseUserBody } from './auth-body.js';
 import { goJson } from './json.js';
 import { failureText, sendMessage, sendMethodNotAllowed, sendText } from './reply.js';
-import { senderOf } from './sender.js';
+import { identifySender } from './sender.js';
 
 export type AuthRoutes = {
   readonly backend: Backend;
@@ -71,19 +71,19 @@ export async function handleAuth(
     return true;
   }
   const isPublic = isEnablePath && request.method === 'GET';
-  if (!isPublic && !(await admitRoot(gate, request, response))) return true;
+  if (!isPublic && !(await requireRoot(gate, request, response))) return true;
   await handler({ ...options, request, response, name: isEnablePath ? '' : name });
   return true;
 }
 
 /** Returns true if the sender is root or auth is disabled. Otherwise sends an error response. */
-export async function admitRoot(
+export async function requireRoot(
   gate: RootGate,
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<boolean> {
   if (!gate.enabled) return true;
-  const decision = await gate.isRoot(request.headers.authorization, senderOf(request));
+  const decision = await gate.isRoot(request.headers.authorization, identifySender(request));
   if (decision === 'refused') sendMessage(response, undefined, 401, unauthorizedMessage);
   if (decision === 'busy') {
     sendMessage(response, undefined, 503, failureText('E_RAFT_TOO_MANY_REQUESTS'));
@@ -133,7 +133,7 @@ async function putUser(context: RequestContext): Promise<void> {
   const { backend, changes, response, name } = context;
   const text = await readText(context);
   if (text === undefined) return;
-  const body = readUserBody(text);
+  const body = parseUserBody(text);
   if (body === undefined) {
     sendMessage(response, backend.clusterId, 400, 'Invalid JSON in request body.');
     return;
@@ -181,7 +181,7 @@ async function putRole(context: RequestContext): Promise<void> {
   const { backend, changes, response, name } = context;
   const text = await readText(context);
   if (text === undefined) return;
-  const body = readRoleBody(text);
+  const body = parseRoleBody(text);
   if (body === undefined) {
     sendMessage(response, backend.clusterId, 400, 'Invalid JSON in request body.');
     return;
@@ -224,20 +224,20 @@ async function readText({
 }
 
 /** The response never includes the password. */
-function sendUser(context: RequestContext, status: number, outcome: Changed<User>): void {
+function sendUser(context: RequestContext, status: number, outcome: ChangeResult<User>): void {
   if (!checkOutcome(context, outcome, 'a user was changed')) return;
   const { user, roles } = outcome.value;
   sendJson(context.response, context.backend, status, { user, roles });
 }
 
-function sendRole(context: RequestContext, status: number, outcome: Changed<Role>): void {
+function sendRole(context: RequestContext, status: number, outcome: ChangeResult<Role>): void {
   if (!checkOutcome(context, outcome, 'a role was changed')) return;
   sendJson(context.response, context.backend, status, roleBody(outcome.value));
 }
 
 function sendEmptyResult(
   context: RequestContext,
-  outcome: Changed<undefined>,
+  outcome: ChangeResult<undefined>,
   logMessage: string,
 ): void {
   if (!checkOutcome(context, outcome, logMessage)) return;
@@ -249,7 +249,7 @@ function sendEmptyResult(
 /** Logs a successful change and returns true. Otherwise sends the error response and returns false. */
 function checkOutcome<T>(
   { backend, logger, response, name }: RequestContext,
-  outcome: Changed<T>,
+  outcome: ChangeResult<T>,
   logMessage: string,
 ): outcome is { readonly ok: true; readonly value: T } {
   if (outcome.ok) {

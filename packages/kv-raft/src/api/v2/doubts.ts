@@ -29,7 +29,7 @@ export type SuspiciousRequestsOptions = {
   readonly logger: Logger;
 };
 
-export class Doubts {
+export class SuspiciousRequests {
   readonly #options: SuspiciousRequestsOptions;
   readonly #lastLoggedAt = new Map<number, number>();
 
@@ -38,14 +38,14 @@ export class Doubts {
   }
 
   /** Reports a body that is ignored because of its content type. Returns an error in strict mode. */
-  ofBody(request: KeyRequest): ApiError | undefined {
+  reportIgnoredBody(request: KeyRequest): ApiError | undefined {
     const type = request.headers['content-type'] ?? '';
     const cause = `a body of type "${type}" is ignored: send it as application/x-www-form-urlencoded`;
     return this.#rejectOrLog(request, { code: 210, cause, index: 0, status: 415 });
   }
 
   /** Reports the first unknown parameter. Returns an error in strict mode. */
-  ofNames(request: KeyRequest, names: Iterable<string>): ApiError | undefined {
+  checkParamNames(request: KeyRequest, names: Iterable<string>): ApiError | undefined {
     let comparedCount = 0;
     for (const name of names) {
       if (keyParamNames.has(name)) continue;

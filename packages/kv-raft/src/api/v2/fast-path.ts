@@ -6,22 +6,22 @@
 // was measured against the preceding commit with `npm run bench -- get quorum-get --against`.
 import { STATUS_CODES } from 'node:http';
 import type { Socket } from 'node:net';
-import { WholeRequests } from '@corral/kit';
-import type { Clock, WholeRequest } from '@corral/kit';
-import { countedBytesMax } from './reply.js';
-import type { Answer } from './reply.js';
+import { FastPathParser } from '@corral/kit';
+import type { Clock, FastPathRequest } from '@corral/kit';
+import { unchunkedBytesMax } from './reply.js';
+import type { BufferedResponse } from './reply.js';
 import { SocketReader } from './watch-reader.js';
 import type { WatchReader } from './watch-reader.js';
 
-export interface Answerer {
+export interface FastPathHandler {
   /**
    * Returns the response, or undefined to leave the request to Node's server. 'pieces' means that
    * the response is streamed to the reader from `createReader`. Never throws or rejects.
    */
   answer(
-    request: WholeRequest,
+    request: FastPathRequest,
     createReader: () => WatchReader,
-  ): Answer | 'pieces' | Promise<Answer | 'pieces'> | undefined;
+  ): BufferedResponse | 'pieces' | Promise<BufferedResponse | 'pieces'> | undefined;
   /** If true, each connection is closed after its current response. */
   readonly isDraining: boolean;
 }
@@ -30,18 +30,18 @@ type Fallback = (bytes: Buffer) => void;
 
 export type FastPathOptions = {
   /** Called when a connection becomes busy: it awaits a response, or the client has yet to read one. */
-  readonly onAsked: (socket: Socket) => void;
+  readonly onBusy: (socket: Socket) => void;
   /** Called when a connection's response has been flushed. */
-  readonly onAnswered: (socket: Socket) => void;
+  readonly onIdle: (socket: Socket) => void;
   /** Idle connections are closed after this time. */
   readonly idleMs: number;
 };
 
 export class FastPath {
   readonly options: FastPathOptions;
-  #handler: Answerer | undefined;
+  #handler: FastPathHandler | undefined;
   #clock: Clock | undefined;
-  readonly #requests = new WholeRequests();
+  readonly #requests = new FastPathParser();
   #cachedDate = { second: 0, text: '' };
 
   constructor(options: FastPathOptions) {
@@ -49,12 +49,12 @@ export class FastPath {
   }
 
   /** Enables the fast path. Until then, every request goes to Node's server. */
-  serve(handler: Answerer, clock: Clock): void {
+  serve(handler: FastPathHandler, clock: Clock): void {
     this.#handler = handler;
     this.#clock = clock;
   }
 
-  get answerer(): Answerer | undefined {
+  get handler(): FastPathHandler | undefined {
     return this.#handler;
   }
 
@@ -62,12 +62,12 @@ export class FastPath {
    * Serves a connection, from which `firstBytes` were already read. On the first request that the
    * fast path cannot handle, calls `fallback` with the unprocessed bytes.
    */
-  take(socket: Socket, fallback: Fallback, firstBytes?: Buffer): void {
-    new FastPathConnection(this, socket, fallback).begin(firstBytes);
+  accept(socket: Socket, fallback: Fallback, firstBytes?: Buffer): void {
+    new FastPathConnection(this, socket, fallback).start(firstBytes);
   }
 
   /** Parses the request at the start of `bytes`. Returns undefined if it is not eligible for the fast path. */
-  read(bytes: Buffer, socket: Socket): WholeRequest | undefined {
+  read(bytes: Buffer, socket: Socket): FastPathRequest | undefined {
     return this.#requests.read(bytes, socket);
   }
 
@@ -108,7 +108,7 @@ class FastPathConnection {
     this.#fallback = fallback;
   }
 
-  begin(firstBytes: Buffer | undefined): void {
+  start(firstBytes: Buffer | undefined): void {
     const socket = this.#socket;
     socket.on('data', this.#onData);
     socket.on('end', this.#onEnd);
@@ -151,12 +151,12 @@ class FastPathConnection {
   }
 
   /** Returns false if the request must go to Node's server. */
-  #tryHandle(request: WholeRequest): boolean {
-    const response = this.#fastPath.answerer?.answer(request, this.#createReader);
+  #tryHandle(request: FastPathRequest): boolean {
+    const response = this.#fastPath.handler?.answer(request, this.#createReader);
     if (response === undefined) return false;
     if (response instanceof Promise) {
       this.#isAwaitingResponse = true;
-      this.#fastPath.options.onAsked(this.#socket);
+      this.#fastPath.options.onBusy(this.#socket);
       void response.then((resolved) => {
         if (resolved === 'pieces') return;
         this.#isAwaitingResponse = false;
@@ -171,12 +171,12 @@ class FastPathConnection {
 
   readonly #onEnd = (): void => {
     this.#hasClientEnded = true;
-    if (this.#reader !== undefined) this.#reader.isOver();
+    if (this.#reader !== undefined) this.#reader.notifyGone();
     else if (!this.#isAwaitingResponse) this.#socket.end();
   };
 
   readonly #onClose = (): void => {
-    this.#reader?.isOver();
+    this.#reader?.notifyGone();
   };
 
   readonly #onTimeout = (): void => {
@@ -190,9 +190,9 @@ class FastPathConnection {
 
   readonly #createReader = (): WatchReader => {
     this.#isAwaitingResponse = true;
-    this.#fastPath.options.onAsked(this.#socket);
+    this.#fastPath.options.onBusy(this.#socket);
     this.#reader = new SocketReader(this.#socket, {
-      headOf: (headers) => this.#formatHead(200, headers, false),
+      formatHead: (headers) => this.#formatHead(200, headers, false),
       onEnd: () => {
         this.#endWatch();
         // The response head promised keep-alive. If the member is draining, the next request on
@@ -212,7 +212,7 @@ class FastPathConnection {
   /** Called when the response has been flushed. */
   readonly #onDrain = (): void => {
     if (this.#reader !== undefined) return;
-    this.#fastPath.options.onAnswered(this.#socket);
+    this.#fastPath.options.onIdle(this.#socket);
     if (this.#socket.isPaused()) this.#socket.resume();
   };
 
@@ -229,12 +229,12 @@ class FastPathConnection {
     this.#fallback(bytes);
   }
 
-  #write({ status, headers, body }: Answer): void {
+  #write({ status, headers, body }: BufferedResponse): void {
     const socket = this.#socket;
     if (socket.destroyed) return;
     const isLast = this.#isLastResponse();
     const bodyBytes = Buffer.byteLength(body);
-    const hasContentLength = bodyBytes <= countedBytesMax;
+    const hasContentLength = bodyBytes <= unchunkedBytesMax;
     const text = hasContentLength
       ? this.#formatHead(status, headers, isLast, bodyBytes) + body
       : `${this.#formatHead(status, headers, isLast)}${bodyBytes.toString(16)}\r\n${body}\r\n0\r\n\r\n`;
@@ -257,7 +257,7 @@ class FastPathConnection {
   }
 
   #isLastResponse(): boolean {
-    return this.#hasClientEnded || this.#fastPath.answerer?.isDraining === true;
+    return this.#hasClientEnded || this.#fastPath.handler?.isDraining === true;
   }
 
   /** Continues after a response was written. `isFlushed` is false if the socket applies backpressure. */
@@ -272,7 +272,7 @@ class FastPathConnection {
       this.#onDrain();
     } else {
       socket.pause();
-      this.#fastPath.options.onAsked(socket);
+      this.#fastPath.options.onBusy(socket);
     }
   }
 }

@@ -1,6 +1,12 @@
 // Serves /metrics: the HTTP metrics, plus those of the member and its process. Metrics appear under
 // both their etcd 2.3 and their 3.4 names. See metrics.md in the etcd 2.3 documentation.
-import { Counter, Durations, doublingBounds, processFigures, renderFamily } from '@corral/kit';
+import {
+  Counter,
+  DurationHistogram,
+  exponentialBuckets,
+  collectProcessMetrics,
+  renderFamily,
+} from '@corral/kit';
 import type { StoreStats } from '@corral/store';
 import type { Backend } from '../../member/backend.js';
 import type { MemberMetrics } from '../../member/member-metrics.js';
@@ -23,9 +29,9 @@ export class HttpMetrics {
   readonly #member: MemberMetrics | undefined;
   readonly #received = new Counter('etcd_http_received_total');
   readonly #failed = new Counter('etcd_http_failed_total');
-  readonly #durations = new Durations(
+  readonly #durations = new DurationHistogram(
     // Half a millisecond, doubled twelve times. (etcd 2.3, etcdhttp/metrics.go)
-    doublingBounds(0.0005, 13),
+    exponentialBuckets(0.0005, 13),
     'etcd_http_successful_duration_second',
     'etcd_http_successful_duration_seconds',
   );
@@ -37,20 +43,20 @@ export class HttpMetrics {
     this.#member = member;
   }
 
-  received(method: string): void {
+  recordRequest(method: string): void {
     this.#received.add(`method="${method}"`);
   }
 
-  watchOpened(): void {
+  recordWatch(): void {
     this.#watchCount += 1;
   }
 
-  healthTold(isHealthy: boolean): void {
+  recordHealthCheck(isHealthy: boolean): void {
     (isHealthy ? this.#healthy : this.#unhealthy).add();
   }
 
   /** `durationMs` runs from receiving the request head to sending the last byte of the response. */
-  answered(method: string, status: number, durationMs: number): void {
+  recordResponse(method: string, status: number, durationMs: number): void {
     if (status >= 400) this.#failed.add(`method="${method}",code="${status}"`);
     else this.#durations.add(durationMs, `method="${method}"`);
   }
@@ -63,7 +69,7 @@ export class HttpMetrics {
       ['etcd_cluster_version', `cluster_version="${cluster ?? 'not_decided'}"`],
       ['etcd_server_id', `server_id="${backend.memberId}"`],
     ] as const;
-    const processSamples = [...(await processFigures())].flatMap(([name, value]) =>
+    const processSamples = [...(await collectProcessMetrics())].flatMap(([name, value]) =>
       [name, ...(aliases.get(name) ?? [])].map((metricName) => [metricName, value] as const),
     );
     const stats = backend.store.stats();

@@ -67,7 +67,7 @@ class ParamError extends Error {
 }
 
 /** Form values take precedence over query values. */
-export function readKeyParams(
+export function parseKeyParams(
   method: KeyMethod,
   query: ReadonlyMap<string, string>,
   form: ReadonlyMap<string, string>,

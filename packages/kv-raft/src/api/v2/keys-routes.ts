@@ -7,27 +7,27 @@ import type { Gate } from '../../auth/gate.js';
 import type { KeyAccess } from '../../auth/permissions.js';
 import { keysPrefix } from '../../member/backend.js';
 import type { Backend } from '../../member/backend.js';
-import type { Doubts, KeyRequest } from './doubts.js';
+import type { SuspiciousRequests, KeyRequest } from './doubts.js';
 import { parseForm } from './form.js';
-import type { LongAnswer, LongAnswers } from './long-answers.js';
-import { readKeyParams } from './keys-params.js';
+import type { LargeResponse, LargeResponses } from './long-answers.js';
+import { parseKeyParams } from './keys-params.js';
 import type { KeyMethod, KeyParams } from './keys-params.js';
 import { parseMediaType } from './media-type.js';
 import type { MediaTypeResult } from './media-type.js';
-import { ListingText, renderEvent } from './render.js';
+import { ListingRenderer, renderEvent } from './render.js';
 import {
-  apiErrorAnswer,
+  apiErrorResponse,
   failureError,
   fromStoreError,
   send,
   sendMethodNotAllowed,
   stateHeaders,
 } from './reply.js';
-import type { Answer, ApiError } from './reply.js';
-import { refuseKey, tooLarge } from './request-limits.js';
+import type { BufferedResponse, ApiError } from './reply.js';
+import { checkKeyLimits, tooLarge } from './request-limits.js';
 import type { RequestLimits } from '../../config/limits.js';
-import { senderOf } from './sender.js';
-import { ResponseReader, beginsWatch } from './watch-reader.js';
+import { identifySender } from './sender.js';
+import { ResponseReader, markAsWatch } from './watch-reader.js';
 import type { WatchReader } from './watch-reader.js';
 import type { Watches } from './watches.js';
 
@@ -35,10 +35,10 @@ export type KeysOptions = {
   readonly backend: Backend;
   readonly clock: Clock;
   readonly watches: Watches;
-  readonly longAnswers: LongAnswers;
+  readonly largeResponses: LargeResponses;
   readonly gate: Gate;
   readonly limits: RequestLimits;
-  readonly doubts: Doubts;
+  readonly suspiciousRequests: SuspiciousRequests;
 };
 
 const formType = 'application/x-www-form-urlencoded';
@@ -63,20 +63,20 @@ export async function handleKeys(
     return;
   }
   const hasForm = method === 'PUT' || method === 'POST';
-  const body = hasForm ? await readBody(request, formBytesOf(options.limits)) : noBody;
-  const result = await answerKeys(options, request, { method, path, query, body });
+  const body = hasForm ? await readBody(request, formBytesLimit(options.limits)) : noBody;
+  const result = await executeKeysRequest(options, request, { method, path, query, body });
   if (response.destroyed) {
-    if ('rest' in result) result.rest.breakOff();
+    if ('largeResponse' in result) result.largeResponse.abort();
     return;
   }
   const isHead = method === 'HEAD';
-  if ('rest' in result && isHead) {
-    result.rest.breakOff();
+  if ('largeResponse' in result && isHead) {
+    result.largeResponse.abort();
     response.writeHead(200, result.headers).end();
     return;
   }
-  if ('watch' in result) beginsWatch(response);
-  const completeResponse = giveInPieces(
+  if ('watch' in result) markAsWatch(response);
+  const completeResponse = startStreaming(
     options,
     result,
     () => new ResponseReader(request, response),
@@ -85,28 +85,28 @@ export async function handleKeys(
 }
 
 /** Starts streaming a watch or a large listing. If there is a complete response to send instead, returns it. */
-export function giveInPieces(
+export function startStreaming(
   { watches }: KeysOptions,
-  result: Told,
+  result: KeysResult,
   createReader: () => WatchReader,
-): Answer | undefined {
+): BufferedResponse | undefined {
   if ('watch' in result) return watches.open(createReader(), result.key, result.watch);
-  if (!('rest' in result)) return result;
-  result.rest.begin(createReader(), result.headers);
+  if (!('largeResponse' in result)) return result;
+  result.largeResponse.start(createReader(), result.headers);
   return undefined;
 }
 
 /** A request for a watch, whose events are streamed. */
 type WatchRequest = { readonly watch: KeyParams; readonly key: string };
 /** A listing that is too large to render in one go. */
-type LargeListing = { readonly headers: string[]; readonly rest: LongAnswer };
-export type Told = Answer | WatchRequest | LargeListing;
+type LargeListing = { readonly headers: string[]; readonly largeResponse: LargeResponse };
+export type KeysResult = BufferedResponse | WatchRequest | LargeListing;
 
 /**
  * Executes a fully received request, synchronously if possible. `body` is undefined if it exceeds
  * the size limit.
  */
-export function answerKeys(
+export function executeKeysRequest(
   options: KeysOptions,
   request: KeyRequest,
   parsedRequest: {
@@ -115,31 +115,33 @@ export function answerKeys(
     readonly query: string;
     readonly body: Buffer | undefined;
   },
-): Told | Promise<Told> {
-  const { backend, limits, doubts: suspiciousRequests, gate } = options;
+): KeysResult | Promise<KeysResult> {
+  const { backend, limits, suspiciousRequests, gate } = options;
   const { method, path, query, body } = parsedRequest;
   let form = noForm;
   if (method === 'PUT' || method === 'POST') {
     const parsedForm = readForm(request, body, limits);
-    if (!parsedForm.ok) return apiErrorAnswer(backend, parsedForm.error);
-    const rejection = parsedForm.isIgnored ? suspiciousRequests.ofBody(request) : undefined;
-    if (rejection !== undefined) return apiErrorAnswer(backend, rejection);
+    if (!parsedForm.ok) return apiErrorResponse(backend, parsedForm.error);
+    const rejection = parsedForm.isIgnored
+      ? suspiciousRequests.reportIgnoredBody(request)
+      : undefined;
+    if (rejection !== undefined) return apiErrorResponse(backend, rejection);
     form = parsedForm.values;
   }
   const parsedQuery = parseForm(query);
   if (!parsedQuery.ok) {
-    return apiErrorAnswer(backend, { code: 210, cause: parsedQuery.message, index: 0 });
+    return apiErrorResponse(backend, { code: 210, cause: parsedQuery.message, index: 0 });
   }
-  const parsedParams = readKeyParams(method, parsedQuery.values, form);
-  if (!parsedParams.ok) return apiErrorAnswer(backend, parsedParams.error);
+  const parsedParams = parseKeyParams(method, parsedQuery.values, form);
+  if (!parsedParams.ok) return apiErrorResponse(backend, parsedParams.error);
   const { params } = parsedParams;
   const key = keysPrefix + path.slice('/v2/keys'.length).replace(/\/+$/, '');
   const rejection =
-    suspiciousRequests.ofNames(request, parsedQuery.values.keys()) ??
-    suspiciousRequests.ofNames(request, form.keys()) ??
-    refuseKey(limits, key.slice(keysPrefix.length), params.value);
-  if (rejection !== undefined) return apiErrorAnswer(backend, rejection);
-  const execute = (): Told | Promise<Told> =>
+    suspiciousRequests.checkParamNames(request, parsedQuery.values.keys()) ??
+    suspiciousRequests.checkParamNames(request, form.keys()) ??
+    checkKeyLimits(limits, key.slice(keysPrefix.length), params.value);
+  if (rejection !== undefined) return apiErrorResponse(backend, rejection);
+  const execute = (): KeysResult | Promise<KeysResult> =>
     method === 'GET' || method === 'HEAD'
       ? executeRead(options, method, key, params)
       : executeWrite(options, toCommand(method, key, params, options.clock), params);
@@ -154,17 +156,17 @@ async function checkAccess(
   { backend, gate }: KeysOptions,
   request: KeyRequest,
   { method, key, recursive }: KeyAccess,
-): Promise<Answer | undefined> {
+): Promise<BufferedResponse | undefined> {
   const decision = await gate.mayAccess(
     request.headers.authorization,
     { method, key: key === keysPrefix ? '/' : key.slice(keysPrefix.length), recursive },
-    senderOf(request),
+    identifySender(request),
   );
   if (decision === 'allowed') return undefined;
   if (decision === 'busy') {
-    return apiErrorAnswer(backend, failureError('E_RAFT_TOO_MANY_REQUESTS'), 503);
+    return apiErrorResponse(backend, failureError('E_RAFT_TOO_MANY_REQUESTS'), 503);
   }
-  return apiErrorAnswer(backend, { code: 110, cause: 'Insufficient credentials', index: 0 });
+  return apiErrorResponse(backend, { code: 110, cause: 'Insufficient credentials', index: 0 });
 }
 
 function executeRead(
@@ -172,11 +174,11 @@ function executeRead(
   method: 'GET' | 'HEAD',
   key: string,
   params: KeyParams,
-): Told | Promise<Told> {
+): KeysResult | Promise<KeysResult> {
   const { backend } = options;
   if (params.quorum && method === 'GET') {
     return backend.readBarrier().then((barrier) => {
-      if (!barrier.ok) return apiErrorAnswer(backend, failureError(barrier.failure));
+      if (!barrier.ok) return apiErrorResponse(backend, failureError(barrier.failure));
       return readNode(options, key, params);
     });
   }
@@ -184,12 +186,12 @@ function executeRead(
 }
 
 function readNode(
-  { backend, clock, limits, longAnswers: largeResponses }: KeysOptions,
+  { backend, clock, limits, largeResponses }: KeysOptions,
   key: string,
   { recursive, sorted }: KeyParams,
-): Answer | LargeListing {
+): BufferedResponse | LargeListing {
   const result = backend.store.list(key, { recursive, sorted });
-  if (!result.ok) return apiErrorAnswer(backend, fromStoreError(result.error));
+  if (!result.ok) return apiErrorResponse(backend, fromStoreError(result.error));
   const now = clock.wallTime();
   if ('file' in result) {
     const body = renderEvent({ action: 'get', node: result.file, prevNode: undefined }, now);
@@ -198,27 +200,27 @@ function readNode(
   const { listing } = result;
   if (limits.nodes > 0 && listing.hasMoreThan(limits.nodes)) {
     const cause = `the listing has more than ${limits.nodes} nodes; request a smaller directory`;
-    return apiErrorAnswer(backend, tooLarge(413, cause));
+    return apiErrorResponse(backend, tooLarge(413, cause));
   }
-  const text = new ListingText(listing, now);
+  const text = new ListingRenderer(listing, now);
   const body = text.next(unstreamedLengthMax);
   const headers = stateHeaders(backend, backend.store.index);
-  if (text.isOver) return { status: 200, headers, body };
-  const largeResponse = largeResponses.hold(listing, text, body);
-  if (largeResponse !== undefined) return { headers, rest: largeResponse };
-  return apiErrorAnswer(backend, failureError('E_RAFT_TOO_MANY_REQUESTS'), 503);
+  if (text.isDone) return { status: 200, headers, body };
+  const largeResponse = largeResponses.open(listing, text, body);
+  if (largeResponse !== undefined) return { headers, largeResponse };
+  return apiErrorResponse(backend, failureError('E_RAFT_TOO_MANY_REQUESTS'), 503);
 }
 
 async function executeWrite(
   { backend, clock }: KeysOptions,
   command: Command,
   params: KeyParams,
-): Promise<Answer> {
+): Promise<BufferedResponse> {
   const outcome = await backend.write(command);
   if (!outcome.ok) {
     const error =
       'failure' in outcome ? failureError(outcome.failure) : fromStoreError(outcome.error);
-    return apiErrorAnswer(backend, { ...error, cause: withExactPrevIndex(error.cause, params) });
+    return apiErrorResponse(backend, { ...error, cause: withExactPrevIndex(error.cause, params) });
   }
   const { event } = outcome;
   const omitsNodes = params.noValueOnSuccess && supportsNoValueOnSuccess(event);
@@ -291,7 +293,7 @@ function readForm(
 }
 
 /** The maximum size of a form body. */
-export function formBytesOf(limits: RequestLimits): number {
+export function formBytesLimit(limits: RequestLimits): number {
   return limits.formBytes > 0 ? limits.formBytes : formBytesMax;
 }
 

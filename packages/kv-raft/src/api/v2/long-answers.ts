@@ -3,7 +3,7 @@
 // the member responsive and bounds the memory per response.
 import type { Clock } from '@corral/kit';
 import type { Listing } from '@corral/store';
-import type { ListingText } from './render.js';
+import type { ListingRenderer } from './render.js';
 import type { WatchReader } from './watch-reader.js';
 
 /** V8 allocates longer strings in its large object space, which is several times more expensive. */
@@ -24,12 +24,12 @@ export type LargeResponsesOptions = {
   readonly defer?: ((run: () => void) => void) | undefined;
 };
 
-export class LongAnswers {
+export class LargeResponses {
   readonly #clock: Clock;
   readonly #defer: (run: () => void) => void;
-  readonly #open = new Set<LongAnswer>();
+  readonly #open = new Set<LargeResponse>();
   /** Responses whose clients can take more data, in round-robin order. */
-  readonly #ready = new Set<LongAnswer>();
+  readonly #ready = new Set<LargeResponse>();
   #isScheduled = false;
 
   constructor({ clock, defer = setImmediate }: LargeResponsesOptions) {
@@ -45,13 +45,13 @@ export class LongAnswers {
    * Pins the listing at its current state, so that the text after `firstChunk` can be streamed.
    * Returns undefined if too many responses are open.
    */
-  hold(listing: Listing, text: ListingText, firstChunk: string): LongAnswer | undefined {
+  open(listing: Listing, text: ListingRenderer, firstChunk: string): LargeResponse | undefined {
     if (this.#open.size >= responsesMax) this.#evictStalled();
     if (this.#open.size >= responsesMax) return undefined;
-    const response = new LongAnswer(listing, text, firstChunk, (isWritable) => {
-      response.waitsSince = isWritable ? undefined : this.#clock.now();
+    const response = new LargeResponse(listing, text, firstChunk, (isWritable) => {
+      response.blockedSince = isWritable ? undefined : this.#clock.now();
       if (isWritable) this.#ready.add(response);
-      if (response.isOver) this.#remove(response);
+      if (response.isDone) this.#remove(response);
       else if (isWritable) this.#schedule();
     });
     this.#open.add(response);
@@ -59,16 +59,16 @@ export class LongAnswers {
   }
 
   #evictStalled(): void {
-    let slowest: LongAnswer | undefined;
+    let slowest: LargeResponse | undefined;
     for (const response of this.#open) {
-      const { waitsSince: blockedSince = Infinity } = response;
-      if (blockedSince < (slowest?.waitsSince ?? Infinity)) slowest = response;
+      const { blockedSince = Infinity } = response;
+      if (blockedSince < (slowest?.blockedSince ?? Infinity)) slowest = response;
     }
-    const oldestBlockedSince = slowest?.waitsSince ?? Infinity;
-    if (this.#clock.now() - oldestBlockedSince > stalledMs) slowest?.breakOff();
+    const oldestBlockedSince = slowest?.blockedSince ?? Infinity;
+    if (this.#clock.now() - oldestBlockedSince > stalledMs) slowest?.abort();
   }
 
-  #remove(response: LongAnswer): void {
+  #remove(response: LargeResponse): void {
     this.#open.delete(response);
     this.#ready.delete(response);
   }
@@ -81,26 +81,26 @@ export class LongAnswers {
       const [response] = this.#ready;
       if (response === undefined) return;
       this.#ready.delete(response);
-      response.goOn();
+      response.writeNextChunks();
       if (this.#ready.size > 0) this.#schedule();
     });
   }
 }
 
 /** A streamed listing. Its owner must call either `start` or `abort`. */
-export class LongAnswer {
-  isOver = false;
+export class LargeResponse {
+  isDone = false;
   /** The time since which the client has read nothing. */
-  waitsSince: number | undefined;
+  blockedSince: number | undefined;
   readonly #listing: Listing;
-  readonly #text: ListingText;
+  readonly #text: ListingRenderer;
   readonly #firstChunk: string;
   readonly #onChange: (isWritable: boolean) => void;
   #reader: WatchReader | undefined;
 
   constructor(
     listing: Listing,
-    text: ListingText,
+    text: ListingRenderer,
     firstChunk: string,
     onChange: (isWritable: boolean) => void,
   ) {
@@ -108,26 +108,26 @@ export class LongAnswer {
     this.#text = text;
     this.#firstChunk = firstChunk;
     this.#onChange = onChange;
-    listing.hold(this.breakOff);
+    listing.hold(this.abort);
   }
 
-  begin(reader: WatchReader, headers: string[]): void {
+  start(reader: WatchReader, headers: string[]): void {
     this.#reader = reader;
     if (reader.stream.destroyed) {
-      this.breakOff();
+      this.abort();
       return;
     }
     reader.stream.on('drain', this.#onDrain);
-    reader.stream.on('close', this.breakOff);
+    reader.stream.on('close', this.abort);
     reader.begin(headers);
     reader.write(Buffer.from(this.#firstChunk));
     this.#reportWritability();
   }
 
-  goOn(): void {
+  writeNextChunks(): void {
     for (let remaining = chunksPerIteration; remaining > 0; remaining -= 1) {
       const chunk = this.#text.next(chunkLength);
-      if (this.#text.isOver) {
+      if (this.#text.isDone) {
         const reader = this.#reader;
         this.#finish();
         reader?.end(Buffer.from(chunk));
@@ -139,8 +139,8 @@ export class LongAnswer {
   }
 
   /** Abandons the response, because the client has gone or the response was evicted. */
-  readonly breakOff = (): void => {
-    if (this.isOver) return;
+  readonly abort = (): void => {
+    if (this.isDone) return;
     const reader = this.#reader;
     this.#finish();
     reader?.destroy();
@@ -156,10 +156,10 @@ export class LongAnswer {
   };
 
   #finish(): void {
-    this.isOver = true;
+    this.isDone = true;
     this.#listing.end();
     this.#reader?.stream.off('drain', this.#onDrain);
-    this.#reader?.stream.off('close', this.breakOff);
+    this.#reader?.stream.off('close', this.abort);
     this.#onChange(false);
   }
 }

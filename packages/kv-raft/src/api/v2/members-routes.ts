@@ -3,9 +3,9 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { errorMessage } from '@corral/kit';
 import { parseUrl, readBody } from '@corral/server-kit';
-import type { Backend, Member, MemberOutcome, MemberRefusal } from '../../member/backend.js';
+import type { Backend, Member, MemberOutcome, MemberRejection } from '../../member/backend.js';
 import type { RootGate } from '../../auth/gate.js';
-import { admitRoot } from './auth-routes.js';
+import { requireRoot } from './auth-routes.js';
 import { goJsonError } from './json-error.js';
 import { goField, goJson } from './json.js';
 import { failureText, sendMessage, sendMethodNotAllowed, sendText } from './reply.js';
@@ -30,7 +30,7 @@ export async function handleMembers(
   const subpath = path.slice('/v2/members'.length).replace(/^\//, '');
   const isChange = method === 'POST' || method === 'PUT' || method === 'DELETE';
   if (isChange && v3 !== undefined && !(await catchUp(backend, response))) return;
-  if (isChange && !(await admitRoot(gate, request, response))) return;
+  if (isChange && !(await requireRoot(gate, request, response))) return;
   switch (method) {
     case 'GET':
       handleGet(backend, response, subpath);
@@ -164,7 +164,7 @@ function parsePeerUrlsField(parsed: unknown): readonly string[] {
 function sendRejection(
   response: ServerResponse,
   backend: Backend,
-  rejection: MemberRefusal,
+  rejection: MemberRejection,
   memberId: string,
   change?: 'update' | 'remove',
 ): void {

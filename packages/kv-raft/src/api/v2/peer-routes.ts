@@ -3,8 +3,8 @@
 import type { RequestListener } from 'node:http';
 import type { Logger } from '@corral/kit';
 import type { Backend } from '../../member/backend.js';
-import { sendMethodNotAllowed, sendPlain, sendText } from './reply.js';
-import { answerVersion } from './status-routes.js';
+import { sendMethodNotAllowed, sendPlainError, sendText } from './reply.js';
+import { handleVersion } from './status-routes.js';
 
 export function peerHttpHandler(backend: () => Backend, logger: Logger): RequestListener {
   let hasWarned = false;
@@ -25,7 +25,7 @@ export function peerHttpHandler(backend: () => Backend, logger: Logger): Request
         (error: unknown) => response.destroy(error as Error),
       );
     } else if (path === '/version') {
-      answerVersion(backend(), response);
+      handleVersion(backend(), response);
     } else if (path?.startsWith('/raft') === true) {
       if (!hasWarned) {
         logger.warn(
@@ -35,9 +35,9 @@ export function peerHttpHandler(backend: () => Backend, logger: Logger): Request
         );
       }
       hasWarned = true;
-      sendPlain(response, 412, 'this member does not support the peer protocol of etcd\n');
+      sendPlainError(response, 412, 'this member does not support the peer protocol of etcd\n');
     } else {
-      sendPlain(response, 404, '404 page not found\n');
+      sendPlainError(response, 404, '404 page not found\n');
     }
   };
 }

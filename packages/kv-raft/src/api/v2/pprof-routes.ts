@@ -7,8 +7,8 @@ import { pipeline } from 'node:stream/promises';
 import { getHeapSnapshot } from 'node:v8';
 import type { Clock } from '@corral/kit';
 import type { RootGate } from '../../auth/gate.js';
-import { admitRoot } from './auth-routes.js';
-import { plainType, sendMethodNotAllowed, sendPlain, sendText } from './reply.js';
+import { requireRoot } from './auth-routes.js';
+import { plainTextType, sendMethodNotAllowed, sendPlainError, sendText } from './reply.js';
 
 export type ProfilingOptions = {
   readonly gate: RootGate;
@@ -52,13 +52,18 @@ export class Profiling {
       sendMethodNotAllowed(response, 'GET');
       return;
     }
-    if (!(await admitRoot(this.#options.gate, request, response))) return;
+    if (!(await requireRoot(this.#options.gate, request, response))) return;
     switch (path.slice(pathPrefix.length)) {
       case '':
-        sendText(response, 200, ['Content-Type', plainType], indexPage);
+        sendText(response, 200, ['Content-Type', plainTextType], indexPage);
         return;
       case 'cmdline':
-        sendText(response, 200, ['Content-Type', plainType], this.#options.commandLine.join('\0'));
+        sendText(
+          response,
+          200,
+          ['Content-Type', plainTextType],
+          this.#options.commandLine.join('\0'),
+        );
         return;
       case 'profile':
         await this.#runExclusively(response, () => this.#profile(response, query));
@@ -67,7 +72,7 @@ export class Profiling {
         await this.#runExclusively(response, () => sendHeap(response));
         return;
       default:
-        sendPlain(
+        sendPlainError(
           response,
           404,
           'Unknown profile: the available profiles are "profile" and "heap"\n',
@@ -77,7 +82,11 @@ export class Profiling {
 
   async #runExclusively(response: ServerResponse, run: () => Promise<void>): Promise<void> {
     if (this.#isBusy) {
-      sendPlain(response, 500, 'Could not enable CPU profiling: cpu profiling already in use\n');
+      sendPlainError(
+        response,
+        500,
+        'Could not enable CPU profiling: cpu profiling already in use\n',
+      );
       return;
     }
     this.#isBusy = true;
@@ -92,7 +101,7 @@ export class Profiling {
     const secondsParam = new URLSearchParams(query).get('seconds') ?? String(profileSecondsDefault);
     const seconds = /^\d{1,3}$/.test(secondsParam) ? Number(secondsParam) : 0;
     if (seconds < 1 || seconds > profileSecondsMax) {
-      sendPlain(response, 400, `seconds must be a number from 1 to ${profileSecondsMax}\n`);
+      sendPlainError(response, 400, `seconds must be a number from 1 to ${profileSecondsMax}\n`);
       return;
     }
     const disconnect = new AbortController();

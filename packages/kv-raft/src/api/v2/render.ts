@@ -17,7 +17,7 @@ export function renderEvent(
 const charactersPerStep = 16;
 
 /** Renders the response to a read incrementally, in chunks. */
-export class ListingText {
+export class ListingRenderer {
   readonly #listing: Listing;
   readonly #now: number;
   /** For each open directory, whether a child has been rendered yet. */
@@ -31,7 +31,7 @@ export class ListingText {
     this.#now = now;
   }
 
-  get isOver(): boolean {
+  get isDone(): boolean {
     return this.#isDone;
   }
 

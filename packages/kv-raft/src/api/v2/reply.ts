@@ -19,7 +19,7 @@ export type ApiError = {
  * A complete response. `headers` is a flat list of names and values, without Content-Length and the
  * headers that Node adds.
  */
-export type Answer = {
+export type BufferedResponse = {
   readonly status: number;
   readonly headers: string[];
   readonly body: string;
@@ -66,9 +66,9 @@ const failureCauses: Readonly<Record<RequestFailure, string>> = {
 };
 
 /** A longer body is sent with chunked encoding instead of a Content-Length. */
-export const countedBytesMax = 2048;
+export const unchunkedBytesMax = 2048;
 
-export const plainType = 'text/plain; charset=utf-8';
+export const plainTextType = 'text/plain; charset=utf-8';
 
 export function failureError(failure: RequestFailure): ApiError {
   const error = { code: 300, cause: failureCauses[failure], index: 0 };
@@ -109,14 +109,14 @@ export function sendApiError(
   headOnly = false,
   status?: number,
 ): void {
-  send(response, apiErrorAnswer(backend, error, status), headOnly);
+  send(response, apiErrorResponse(backend, error, status), headOnly);
 }
 
-export function apiErrorAnswer(
+export function apiErrorResponse(
   backend: Backend,
   error: ApiError,
   status = error.status ?? statusByCode[error.code] ?? 400,
-): Answer {
+): BufferedResponse {
   const { code, cause, index } = error;
   const message = serverErrorMessages[code] ?? storeMessage(code);
   const causeField = cause === '' ? '' : `"cause":${goString(cause)},`;
@@ -132,7 +132,7 @@ export function apiErrorAnswer(
   return { status, headers, body };
 }
 
-export function send(response: ServerResponse, buffered: Answer, headOnly = false): void {
+export function send(response: ServerResponse, buffered: BufferedResponse, headOnly = false): void {
   sendText(response, buffered.status, buffered.headers, buffered.body, headOnly);
 }
 
@@ -145,21 +145,21 @@ export function sendText(
   headOnly = false,
 ): void {
   const length = Buffer.byteLength(body);
-  if (length <= countedBytesMax) headers.push('Content-Length', String(length));
+  if (length <= unchunkedBytesMax) headers.push('Content-Length', String(length));
   response.writeHead(status, headers);
   response.end(headOnly ? undefined : body);
 }
 
 /** Sends a plain text error. Like Go's http.Error, it disables content sniffing. */
-export function sendPlain(response: ServerResponse, status: number, text: string): void {
+export function sendPlainError(response: ServerResponse, status: number, text: string): void {
   sendText(response, status, plainErrorHeaders(), text);
 }
 
 function plainErrorHeaders(): string[] {
-  return ['Content-Type', plainType, 'X-Content-Type-Options', 'nosniff'];
+  return ['Content-Type', plainTextType, 'X-Content-Type-Options', 'nosniff'];
 }
 
-export function failedAnswer(): Answer {
+export function internalErrorResponse(): BufferedResponse {
   return { status: 500, headers: plainErrorHeaders(), body: 'Internal Server Error\n' };
 }
 
@@ -169,7 +169,13 @@ export function sendMethodNotAllowed(
   allowed: string | undefined,
   extraHeaders: readonly string[] = [],
 ): void {
-  const headers = ['Content-Type', plainType, 'X-Content-Type-Options', 'nosniff', ...extraHeaders];
+  const headers = [
+    'Content-Type',
+    plainTextType,
+    'X-Content-Type-Options',
+    'nosniff',
+    ...extraHeaders,
+  ];
   if (allowed !== undefined) headers.push('Allow', allowed);
   sendText(response, 405, headers, 'Method Not Allowed\n');
 }

@@ -11,7 +11,7 @@ export function exceedsLimit(value: number, limit: number): boolean {
 }
 
 /** Sends an error response and returns true if the URL is too long or there are too many headers. */
-export function refuseHead(
+export function rejectOversizedHead(
   limits: RequestLimits,
   backend: Backend,
   request: IncomingMessage,
@@ -33,7 +33,11 @@ export function refuseHead(
 }
 
 /** Returns undefined if the key and value are within the limits. `key` starts with a slash or is empty. */
-export function refuseKey(limits: RequestLimits, key: string, value: string): ApiError | undefined {
+export function checkKeyLimits(
+  limits: RequestLimits,
+  key: string,
+  value: string,
+): ApiError | undefined {
   const { keyBytes, keyDepth, valueBytes } = limits;
   if (keyBytes > 0 && Buffer.byteLength(key) > keyBytes) {
     return tooLarge(414, `the key is longer than ${keyBytes} bytes`);

@@ -1,11 +1,11 @@
 // Identifies the sender of a request by network address and client certificate.
 import type { IncomingMessage } from 'node:http';
 import type { TLSSocket } from 'node:tls';
-import { networkOf } from '@corral/kit';
+import { clientNetworkKey } from '@corral/kit';
 import type { Sender } from '../../auth/gate.js';
 
-export function senderOf({ socket }: Pick<IncomingMessage, 'socket'>): Sender {
-  const address = networkOf(socket.remoteAddress);
+export function identifySender({ socket }: Pick<IncomingMessage, 'socket'>): Sender {
+  const address = clientNetworkKey(socket.remoteAddress);
   // A socket is authorized if a client certificate was requested (-client-cert-auth) and is valid.
   if (!isAuthorized(socket)) return { address };
   const names = socket.getPeerCertificate().subject.CN as string | readonly string[] | undefined;

@@ -1,18 +1,24 @@
 // Status routes: machines, stats, version, health, debug variables, metrics and log level.
 import { readFile } from 'node:fs/promises';
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { goDuration } from '@corral/kit';
+import { formatGoDuration } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import { readBody } from '@corral/server-kit';
 import type { RootGate } from '../../auth/gate.js';
 import type { Backend } from '../../member/backend.js';
-import { admitRoot } from './auth-routes.js';
+import { requireRoot } from './auth-routes.js';
 import type { HttpMetrics } from './http-metrics.js';
 import { goField, goJson } from './json.js';
 import { renderTime } from './render.js';
-import { plainType, sendMessage, sendMethodNotAllowed, sendPlain, sendText } from './reply.js';
+import {
+  plainTextType,
+  sendMessage,
+  sendMethodNotAllowed,
+  sendPlainError,
+  sendText,
+} from './reply.js';
 import { storageVersion } from '../../config/version.js';
-import type { HealthAnswer, V3Routes } from './v3-service.js';
+import type { HealthResult, V3Routes } from './v3-service.js';
 
 export type StatusOptions = {
   readonly backend: Backend;
@@ -46,7 +52,7 @@ export async function handleStatus(
   switch (path) {
     case '/v2/machines':
       if (!requireMethod(request, response, ['GET', 'HEAD'])) return true;
-      sendText(response, 200, ['Content-Type', plainType], formatMachines(backend));
+      sendText(response, 200, ['Content-Type', plainTextType], formatMachines(backend));
       return true;
     case '/v2/stats/self':
       if (requireMethod(request, response, ['GET']))
@@ -61,7 +67,7 @@ export async function handleStatus(
       }
       return true;
     case '/version':
-      if (requireMethod(request, response, ['GET'])) answerVersion(backend, response);
+      if (requireMethod(request, response, ['GET'])) handleVersion(backend, response);
       return true;
     case '/health':
       if (requireMethod(request, response, ['GET'])) await handleHealth(options, response);
@@ -86,7 +92,7 @@ export async function handleStatus(
   }
 }
 
-export function answerVersion(backend: Backend, response: ServerResponse): void {
+export function handleVersion(backend: Backend, response: ServerResponse): void {
   const { server, cluster } = backend.versions;
   const versions = { etcdserver: server, etcdcluster: cluster ?? 'not_decided' };
   const storage = cluster === undefined ? 'unknown' : storageVersion;
@@ -119,7 +125,7 @@ function renderSelfStats({ backend, clock }: StatusOptions): string {
       ? { leader: '', uptime: '0s', startTime: '0001-01-01T00:00:00Z' }
       : {
           leader: leaderId,
-          uptime: goDuration(clock.wallTime() - leaderSince),
+          uptime: formatGoDuration(clock.wallTime() - leaderSince),
           startTime: renderTime(leaderSince),
         };
   const omitZero = (value: number): number | undefined => (value === 0 ? undefined : value);
@@ -169,18 +175,18 @@ async function handleHealth(options: StatusOptions, response: ServerResponse): P
 }
 
 /** Sends the result of /livez or /readyz as plain text, with content sniffing disabled. */
-function sendChecks(response: ServerResponse, { isHealthy, body }: HealthAnswer): void {
-  sendPlain(response, isHealthy ? 200 : 503, isHealthy ? body : `${body}\n`);
+function sendChecks(response: ServerResponse, { isHealthy, body }: HealthResult): void {
+  sendPlainError(response, isHealthy ? 200 : 503, isHealthy ? body : `${body}\n`);
 }
 
 function sendHealth(
   { metrics }: StatusOptions,
   response: ServerResponse,
-  { isHealthy, body }: HealthAnswer,
+  { isHealthy, body }: HealthResult,
 ): void {
-  metrics.healthTold(isHealthy);
-  if (isHealthy) sendText(response, 200, ['Content-Type', plainType], body);
-  else sendPlain(response, 503, `${body}\n`);
+  metrics.recordHealthCheck(isHealthy);
+  if (isHealthy) sendText(response, 200, ['Content-Type', plainTextType], body);
+  else sendPlainError(response, 503, `${body}\n`);
 }
 
 async function renderDebugVars({ backend, commandLine }: StatusOptions): Promise<string> {
@@ -205,7 +211,7 @@ async function handleLogLevel(
   response: ServerResponse,
 ): Promise<void> {
   if (!requireMethod(request, response, ['PUT'])) return;
-  if (!(await admitRoot(gate, request, response))) return;
+  if (!(await requireRoot(gate, request, response))) return;
   const body = await readBody(request, 64 * 1024);
   const level = parseLevel(body?.toString('utf8') ?? '');
   if (level === undefined) {

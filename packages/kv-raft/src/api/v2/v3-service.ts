@@ -1,13 +1,13 @@
 // The interface between the v3 API and the rest of a member: a handler for HTTP/2 connections, and
 // some HTTP/1.1 routes.
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { TakeHttp2 } from '@corral/kit';
+import type { Http2Handler } from '@corral/kit';
 import type { RootGate } from '../../auth/gate.js';
 
 export interface V3Service {
   readonly routes: V3Routes;
   /** Takes over an HTTP/2 connection. */
-  readonly take: TakeHttp2;
+  readonly take: Http2Handler;
   /** Called when the member starts serving clients. */
   start?(): void;
   /** Tells clients to reconnect to another member. Open calls continue. */
@@ -18,7 +18,7 @@ export interface V3Service {
   readonly pending: number;
 }
 
-export type HealthAnswer = { readonly isHealthy: boolean; readonly body: string };
+export type HealthResult = { readonly isHealthy: boolean; readonly body: string };
 
 export type V3Routes = {
   /** Handles /v3/ and /v3beta/. If undefined, those paths return 404. */
@@ -31,7 +31,7 @@ export type V3Routes = {
    */
   readonly turnAway: (response: ServerResponse, path: string) => boolean;
   /** Returns undefined if the path is not a health check. */
-  readonly health: (path: string, query: string) => Promise<HealthAnswer> | undefined;
+  readonly health: (path: string, query: string) => Promise<HealthResult> | undefined;
   /** Checks for the v3 root user, on routes outside the v3 API. */
   readonly root: RootGate;
   /** The active alarms. Member IDs are in hex. */

@@ -4,7 +4,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Writable } from 'node:stream';
-import { onGone } from './client-gone.js';
+import { onClientGone } from './client-gone.js';
 
 export interface WatchReader {
   /** Only for observing events and state. Data must be written with `write` and `end`. */
@@ -29,7 +29,7 @@ export function isWatch(response: ServerResponse): boolean {
   return watchResponses.has(response);
 }
 
-export function beginsWatch(response: ServerResponse): void {
+export function markAsWatch(response: ServerResponse): void {
   watchResponses.add(response);
 }
 
@@ -68,7 +68,7 @@ export class ResponseReader implements WatchReader {
   }
 
   onGone(callback: () => void): void {
-    onGone(this.#request, this.#response, callback);
+    onClientGone(this.#request, this.#response, callback);
   }
 }
 
@@ -95,7 +95,7 @@ export class SocketReader implements WatchReader {
   }
 
   begin(headers: string[]): void {
-    this.#socket.write(this.#events.headOf(headers), 'latin1');
+    this.#socket.write(this.#events.formatHead(headers), 'latin1');
   }
 
   write(chunk: Buffer): void {
@@ -121,13 +121,13 @@ export class SocketReader implements WatchReader {
   }
 
   /** Reports that the client has disconnected or half-closed the connection. */
-  isOver(): void {
+  notifyGone(): void {
     this.#onGone?.();
   }
 }
 
 export type SocketReaderEvents = {
-  readonly headOf: (headers: readonly string[]) => string;
+  readonly formatHead: (headers: readonly string[]) => string;
   /** Called after the final chunk has been written. */
   readonly onEnd: () => void;
 };

@@ -7,8 +7,8 @@ import type { Event, Watcher } from '@corral/store';
 import type { Backend } from '../../member/backend.js';
 import type { KeyParams } from './keys-params.js';
 import { renderEvent } from './render.js';
-import { apiErrorAnswer, failureError, fromStoreError, stateHeaders } from './reply.js';
-import type { Answer } from './reply.js';
+import { apiErrorResponse, failureError, fromStoreError, stateHeaders } from './reply.js';
+import type { BufferedResponse } from './reply.js';
 import type { WatchReader } from './watch-reader.js';
 
 type OpenWatch = {
@@ -25,11 +25,11 @@ type OpenWatch = {
    * How many of the pending events were replayed from the history. They take no extra memory,
    * because the history holds them too.
    */
-  past: number;
+  historyCount: number;
   /** Estimated size of the pending events that did not come from the history. */
-  newsBytes: number;
+  liveEventBytes: number;
   /** True while the watch waits for its stream to drain. */
-  waits: boolean;
+  isBlocked: boolean;
 };
 
 /** The number of watches that are served before yielding to the event loop. */
@@ -67,11 +67,11 @@ export class Watches {
   }
 
   /** Starts a watch that streams to `reader`. Returns an error response if the watch cannot be started. */
-  open(reader: WatchReader, path: string, params: KeyParams): Answer | undefined {
+  open(reader: WatchReader, path: string, params: KeyParams): BufferedResponse | undefined {
     const { recursive, stream, waitIndex: sinceIndex } = params;
     const { backend, openMax, onOpen } = this.#options;
     if (openMax > 0 && this.#open.size >= openMax) {
-      return apiErrorAnswer(backend, failureError('E_RAFT_TOO_MANY_REQUESTS'), 503);
+      return apiErrorResponse(backend, failureError('E_RAFT_TOO_MANY_REQUESTS'), 503);
     }
     const watch: OpenWatch = {
       reader,
@@ -79,9 +79,9 @@ export class Watches {
       watcher: undefined,
       ended: false,
       pending: [],
-      past: 0,
-      newsBytes: 0,
-      waits: false,
+      historyCount: 0,
+      liveEventBytes: 0,
+      isBlocked: false,
     };
     const startIndex = backend.store.index;
     const headers = stateHeaders(backend, startIndex);
@@ -90,9 +90,9 @@ export class Watches {
       (event) => this.#deliver(watch, event),
       () => this.#deliver(watch, undefined),
     );
-    if (!result.ok) return apiErrorAnswer(backend, fromStoreError(result.error));
+    if (!result.ok) return apiErrorResponse(backend, fromStoreError(result.error));
     watch.watcher = result.watcher;
-    watch.past = watch.pending.length;
+    watch.historyCount = watch.pending.length;
     this.#open.add(watch);
     onOpen();
     reader.begin(headers);
@@ -118,11 +118,12 @@ export class Watches {
 
   #deliver(watch: OpenWatch, event: Event | undefined): void {
     watch.pending.push(event);
-    if (watch.watcher !== undefined && event !== undefined) watch.newsBytes += estimateBytes(event);
-    if (watch.stream && watch.newsBytes + watch.reader.backlogBytes > backlogBytesMax) {
+    if (watch.watcher !== undefined && event !== undefined)
+      watch.liveEventBytes += estimateBytes(event);
+    if (watch.stream && watch.liveEventBytes + watch.reader.backlogBytes > backlogBytesMax) {
       this.#unregister(watch);
       watch.reader.destroy();
-    } else if (!watch.waits) {
+    } else if (!watch.isBlocked) {
       this.#scheduleFlush(watch);
     }
   }
@@ -156,9 +157,9 @@ export class Watches {
       this.#ready.add(watch);
       return;
     }
-    watch.waits = true;
+    watch.isBlocked = true;
     stream.once('drain', () => {
-      watch.waits = false;
+      watch.isBlocked = false;
       this.#scheduleFlush(watch);
     });
   }
@@ -183,8 +184,8 @@ export class Watches {
       const chunk = this.#render(event);
       chunks.push(chunk);
       bytes += chunk.length;
-      if (watch.past > 0) watch.past -= 1;
-      else watch.newsBytes -= estimateBytes(event);
+      if (watch.historyCount > 0) watch.historyCount -= 1;
+      else watch.liveEventBytes -= estimateBytes(event);
     }
     const [first] = chunks;
     if (first !== undefined) reader.write(chunks.length === 1 ? first : Buffer.concat(chunks));

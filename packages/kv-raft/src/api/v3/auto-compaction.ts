@@ -5,7 +5,7 @@ import { compactionRequest } from '@corral/etcd3';
 import { errorMessage } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import { commandType } from './machine/commands.js';
-import { refusal } from './calls/refusals.js';
+import { etcdError } from './calls/refusals.js';
 import type { V3Member } from './calls/v3-member.js';
 import type { AutoCompaction } from '../../config/limits.js';
 
@@ -14,10 +14,10 @@ const revisionCheckIntervalMs = 300_000;
 
 /** Decides at each check whether to compact, and to which revision. */
 interface Schedule {
-  readonly lookMs: number;
-  look(currentRevision: number, mayCompact: boolean): number | undefined;
+  readonly checkIntervalMs: number;
+  check(currentRevision: number, mayCompact: boolean): number | undefined;
   /** Called when the revision that `check` returned has been compacted. */
-  done(): void;
+  markCompacted(): void;
 }
 
 /** The revision history to compact. */
@@ -25,16 +25,16 @@ export interface History {
   /** The current revision. */
   readonly revision: number;
   /** Only the leader compacts. */
-  readonly isLed: boolean;
+  readonly isLeader: boolean;
   compact(revision: number): Promise<unknown>;
 }
 
-export function historyOf(member: V3Member): History {
+export function memberHistory(member: V3Member): History {
   return {
     get revision() {
       return member.machine.store.revision;
     },
-    get isLed() {
+    get isLeader() {
       return member.backend.raft.role === 'leader';
     },
     compact: (revision) =>
@@ -56,7 +56,7 @@ export class AutoCompactor {
       config.mode === 'periodic'
         ? new PeriodicSchedule(config.periodMs, clock, history.revision)
         : new RevisionSchedule(config.revisions);
-    this.#timer = clock.every(this.#schedule.lookMs, () => void this.#check(), {
+    this.#timer = clock.every(this.#schedule.checkIntervalMs, () => void this.#check(), {
       background: true,
     });
   }
@@ -67,17 +67,17 @@ export class AutoCompactor {
 
   async #check(): Promise<void> {
     const history = this.#history;
-    const mayCompact = history.isLed && !this.#isCompacting;
-    const revision = this.#schedule.look(history.revision, mayCompact);
+    const mayCompact = history.isLeader && !this.#isCompacting;
+    const revision = this.#schedule.check(history.revision, mayCompact);
     if (revision === undefined) return;
     this.#isCompacting = true;
     try {
       await history.compact(revision);
       this.#logger.info('compacted the history', { revision });
-      this.#schedule.done();
+      this.#schedule.markCompacted();
     } catch (error) {
       // A "compacted" error means that the revision was already compacted by someone else.
-      if (errorMessage(error) === refusal('compacted').message) this.#schedule.done();
+      if (errorMessage(error) === etcdError('compacted').message) this.#schedule.markCompacted();
       else this.#logger.warn('cannot compact the history', { revision, error });
     }
     this.#isCompacting = false;
@@ -86,7 +86,7 @@ export class AutoCompactor {
 
 /** Compacts once per period, or once per hour if that is shorter, and samples the revision ten times as often. */
 class PeriodicSchedule implements Schedule {
-  readonly lookMs: number;
+  readonly checkIntervalMs: number;
   readonly #clock: Clock;
   readonly #compactIntervalMs: number;
   readonly #samplesMax: number;
@@ -99,14 +99,14 @@ class PeriodicSchedule implements Schedule {
   constructor(periodMs: number, clock: Clock, currentRevision: number) {
     this.#clock = clock;
     this.#compactIntervalMs = Math.min(periodMs, hourMs);
-    this.lookMs = this.#compactIntervalMs / 10;
-    this.#samplesMax = Math.floor(periodMs / this.lookMs) + 1;
+    this.checkIntervalMs = this.#compactIntervalMs / 10;
+    this.#samplesMax = Math.floor(periodMs / this.checkIntervalMs) + 1;
     this.#revisions = [currentRevision];
     this.#waitMs = periodMs;
     this.#lastCompactedAt = clock.now();
   }
 
-  look(currentRevision: number, mayCompact: boolean): number | undefined {
+  check(currentRevision: number, mayCompact: boolean): number | undefined {
     const [oldest] = this.#revisions;
     const isDue = mayCompact && this.#clock.now() - this.#lastCompactedAt >= this.#waitMs;
     if (isDue) this.#waitMs = this.#compactIntervalMs;
@@ -115,13 +115,13 @@ class PeriodicSchedule implements Schedule {
     return isDue ? oldest : undefined;
   }
 
-  done(): void {
+  markCompacted(): void {
     this.#lastCompactedAt = this.#clock.now();
   }
 }
 
 class RevisionSchedule implements Schedule {
-  readonly lookMs = revisionCheckIntervalMs;
+  readonly checkIntervalMs = revisionCheckIntervalMs;
   readonly #retention: number;
   #requestedRevision = 0;
   #compactedRevision = 0;
@@ -130,14 +130,14 @@ class RevisionSchedule implements Schedule {
     this.#retention = retention;
   }
 
-  look(currentRevision: number, mayCompact: boolean): number | undefined {
+  check(currentRevision: number, mayCompact: boolean): number | undefined {
     const revision = currentRevision - this.#retention;
     if (!mayCompact || revision <= 0 || revision === this.#compactedRevision) return undefined;
     this.#requestedRevision = revision;
     return revision;
   }
 
-  done(): void {
+  markCompacted(): void {
     this.#compactedRevision = this.#requestedRevision;
   }
 }

@@ -2,7 +2,7 @@
 import { rpcs } from '@corral/etcd3';
 import type { CallObserver, Metadata } from '@corral/grpc';
 import { grpcStatus } from '@corral/grpc';
-import { Counter, Durations, renderFamily } from '@corral/kit';
+import { Counter, DurationHistogram, renderFamily } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 
 /** gRPC's names for its status codes. */
@@ -50,7 +50,7 @@ export class CallMetrics {
   readonly #requestsByVersion = new Map<string, RequestCounts>([
     [unknownVersion, { unary: 0, stream: 0 }],
   ]);
-  readonly #durations = new Durations(bucketBounds, 'grpc_server_handling_seconds');
+  readonly #durations = new DurationHistogram(bucketBounds, 'grpc_server_handling_seconds');
   /** Defined only if durations are recorded. */
   readonly #clock: Clock | undefined;
   readonly #observers = new Map<string, CallObserver>();

@@ -8,7 +8,7 @@ import type { Calls } from './calls/calls.js';
 import { clusterCalls } from './calls/cluster-calls.js';
 import { kvCalls } from './calls/kv-calls.js';
 import { keepAliveCall, leaseCalls } from './calls/lease-calls.js';
-import type { LeaseKeeper } from './calls/lease-keeper.js';
+import type { LeaseManager } from './calls/lease-keeper.js';
 import { maintenanceCalls } from './calls/maintenance-calls.js';
 import { SnapshotStream } from './calls/snapshot-call.js';
 import type { V3Member } from './calls/v3-member.js';
@@ -17,20 +17,20 @@ import type { WebTokens } from './calls/web-tokens.js';
 import { ObserveStream } from './locks/observe-call.js';
 import { electionCalls, lockCalls } from './locks/queue-calls.js';
 import { Queue } from './locks/queue.js';
-import type { QueueParts } from './locks/queue.js';
+import type { QueueDependencies } from './locks/queue.js';
 
 export type CallDependencies = {
   readonly member: V3Member;
   readonly watches: Watches;
-  readonly keeper: LeaseKeeper;
+  readonly leaseManager: LeaseManager;
   readonly passwords: Passwords;
   readonly webTokens: WebTokens | undefined;
   readonly prng: Prng;
   readonly electionMs: number;
 };
 
-export function callTable(dependencies: CallDependencies): Calls {
-  const { member, watches, keeper: leaseManager, prng, electionMs } = dependencies;
+export function createCallTable(dependencies: CallDependencies): Calls {
+  const { member, watches, leaseManager, prng, electionMs } = dependencies;
   const kv = kvCalls(member);
   const leases = leaseCalls(member, {
     prng,
@@ -44,7 +44,7 @@ export function callTable(dependencies: CallDependencies): Calls {
       watch: (client, caller) => watches.open(client, caller),
       leaseKeepAlive: keepAliveCall(member, leaseManager),
       snapshot(client, caller) {
-        member.callers.demandRoot(caller);
+        member.callers.requireRoot(caller);
         return new SnapshotStream(member, client);
       },
       observe: (client, caller) => new ObserveStream(queueDependencies, client, caller),
@@ -54,7 +54,7 @@ export function callTable(dependencies: CallDependencies): Calls {
 
 function unaryCalls(
   { passwords, webTokens }: CallDependencies,
-  queueDependencies: QueueParts,
+  queueDependencies: QueueDependencies,
 ): Calls['unary'] {
   const { member, kv, leases } = queueDependencies;
   const cluster = clusterCalls(member);

@@ -7,19 +7,19 @@ import {
   failures,
   readJson,
   readJsonMessages,
-  rpcOfGatewayPath,
+  rpcsByGatewayPath,
   rpcs,
 } from '@corral/etcd3';
 import type { Failure, Rpc } from '@corral/etcd3';
 import { GrpcError, grpcStatus } from '@corral/grpc';
 import type { CallObserver } from '@corral/grpc';
-import { asksForWebSocket } from '@corral/kit';
+import { isWebSocketRequest } from '@corral/kit';
 import type { Admission } from './calls/admission.js';
 import type { Calls, StreamCall, UnaryCall } from './calls/calls.js';
 import type { Caller } from './calls/callers.js';
-import { onGone } from '../v2/client-gone.js';
+import { onClientGone } from '../v2/client-gone.js';
 import { sendFailure } from './json-bodies.js';
-import type { JsonBodies } from './json-bodies.js';
+import type { JsonBodyWriter } from './json-bodies.js';
 import { JsonStream } from './json-stream.js';
 import { serveWebSocket } from './web-sockets/serve-web-socket.js';
 
@@ -41,9 +41,9 @@ export type Gateway = (
  * The returned handler resolves once the response is sent or the stream has started. `bytesMax`
  * limits the size of a request message.
  */
-export function makeGateway(
+export function createGateway(
   { calls, admission }: { readonly calls: Calls; readonly admission: Admission },
-  bodies: JsonBodies,
+  bodies: JsonBodyWriter,
   onError: OnError,
   bytesMax: number,
   observe?: (path: string) => CallObserver,
@@ -54,7 +54,7 @@ export function makeGateway(
     return { code: grpcStatus.internal, message: 'internal error' };
   };
   const gateway: Gateway = async (request, response, path) => {
-    const name = rpcOfGatewayPath.get(path);
+    const name = rpcsByGatewayPath.get(path);
     if (name === undefined) {
       sendFailure(response, { code: grpcStatus.notFound, message: 'Not Found' });
       return;
@@ -88,7 +88,7 @@ export function makeGateway(
         serveStream(
           request,
           response,
-          { rpc, open, only: singleRequest, bodies, bytesMax },
+          { rpc, open, singleRequest, bodies, bytesMax },
           recordFailure,
         );
         return;
@@ -98,13 +98,13 @@ export function makeGateway(
       if (bytes.length > bytesMax) throw tooLarge(bytes.length, bytesMax);
       const caller = toCaller(request);
       const result = admission.call(name, unary, message, bytes, caller);
-      onGone(request, response, () => {
+      onClientGone(request, response, () => {
         // Only calls that block on other clients can be canceled.
         if (response.writableFinished || caller.onCancel === undefined) return;
         caller.onCancel();
         response.destroy();
       });
-      await bodies.answer(response, rpc.response, await result);
+      await bodies.sendResponse(response, rpc.response, await result);
     } catch (error) {
       const failure = recordFailure(error);
       if (response.headersSent) response.destroy();
@@ -112,18 +112,18 @@ export function makeGateway(
     }
   };
   return async (request, response, path) => {
-    if (!asksForWebSocket(request)) return gateway(request, response, path);
+    if (!isWebSocketRequest(request)) return gateway(request, response, path);
     const call: RequestListener = (postRequest, postResponse) =>
       void gateway(postRequest, postResponse, path);
-    const name = rpcOfGatewayPath.get(path);
+    const name = rpcsByGatewayPath.get(path);
     const isSingleRequest = name !== undefined && rpcs[name].streams !== 'both';
     serveWebSocket(request, response, call, isSingleRequest);
   };
 }
 
 /** Rejects a call during shutdown. It was not executed, so the client can retry on another member. */
-export function turnAway(response: ServerResponse, path: string): boolean {
-  if (!rpcOfGatewayPath.has(path)) return false;
+export function rejectWhileDraining(response: ServerResponse, path: string): boolean {
+  if (!rpcsByGatewayPath.has(path)) return false;
   const message = `${failures.notCapable.message}: this member is shutting down`;
   sendFailure(response, { code: grpcStatus.unavailable, message });
   return true;
@@ -168,21 +168,21 @@ function serveStream(
   {
     rpc,
     open,
-    only: singleRequest,
+    singleRequest,
     bodies,
     bytesMax,
   }: {
     readonly rpc: AnyRpc;
     readonly open: AnyStream;
     /** The request of a server-streaming call. If it is set, the body has already been read. */
-    readonly only: object | undefined;
-    readonly bodies: JsonBodies;
+    readonly singleRequest: object | undefined;
+    readonly bodies: JsonBodyWriter;
     readonly bytesMax: number;
   },
   toFailure: (error: unknown) => Failure,
 ): void {
   const responses = new JsonStream(response, rpc.response, bodies, toFailure, () =>
-    stream.goOn?.(),
+    stream.resume?.(),
   );
   const stream = open(responses, toCaller(request));
   const parser = readJsonMessages(rpc.request);
@@ -195,17 +195,17 @@ function serveStream(
     } catch (error) {
       if (error instanceof JsonError) {
         isInputEnded = true;
-        stream.halfClosed?.();
+        stream.onHalfClose?.();
         return;
       }
       responses.fail(error);
-      stream.closed?.();
+      stream.onClose?.();
     }
   };
   if (singleRequest !== undefined) {
     guard(() => {
-      stream.take(singleRequest);
-      stream.halfClosed?.();
+      stream.receive(singleRequest);
+      stream.onHalfClose?.();
     });
   }
   request.on('data', (chunk: Buffer) => {
@@ -214,17 +214,17 @@ function serveStream(
       partialMessageBytes = completeMessages.length > 0 ? 0 : partialMessageBytes + chunk.length;
       if (partialMessageBytes > bytesMax * jsonOverheadFactor)
         throw tooLarge(partialMessageBytes, bytesMax);
-      for (const message of completeMessages) stream.take(message);
+      for (const message of completeMessages) stream.receive(message);
     });
   });
   request.on('end', () => {
     guard(() => {
       parser.end();
-      stream.halfClosed?.();
+      stream.onHalfClose?.();
     });
   });
-  onGone(request, response, () => {
-    stream.closed?.();
+  onClientGone(request, response, () => {
+    stream.onClose?.();
     response.destroy();
   });
 }

@@ -25,7 +25,7 @@ function isKnownService(request: Buffer): boolean {
  * `join` registers a stream that waits for events, so that it is ended on shutdown, and returns a
  * function that unregisters it.
  */
-export function healthMethods(join: Watches['join']): Map<string, Method> {
+export function healthMethods(join: Watches['register']): Map<string, Method> {
   return new Map<string, Method>([
     [
       '/grpc.health.v1.Health/Check',

@@ -61,7 +61,9 @@ function streamMethod(
   const rpc: AnyRpc = rpcs[name];
   const { path, request, streams } = rpc;
   const encode = (response: object): Encoded | Promise<Encoded> =>
-    name === 'watch' ? encoder.encodeNews(response) : encoder.encode(rpc.response, response);
+    name === 'watch'
+      ? encoder.encodeWatchResponse(response)
+      : encoder.encode(rpc.response, response);
   return {
     stream(call) {
       const fail = (error: unknown): void => {
@@ -72,7 +74,7 @@ function streamMethod(
         onError(error, path);
         call.fail(grpcStatus.internal, 'internal error');
       };
-      const resume = (): void => stream.goOn?.();
+      const resume = (): void => stream.resume?.();
       const outbox = new Outbox<object>(
         (response) => whenDone(encode(response), (message) => call.send(message)),
         resume,
@@ -87,7 +89,7 @@ function streamMethod(
       let hasRequest = false;
       call.onMessage = (bytes) => {
         hasRequest = true;
-        stream.take(
+        stream.receive(
           decodeRequest(request, bytes, 'grpc: failed to unmarshal the received message'),
         );
       };
@@ -95,10 +97,10 @@ function streamMethod(
         if (!outbox.isBusy) resume();
       };
       call.onHalfClose = () => {
-        if (hasRequest || streams === 'both') stream.halfClosed?.();
+        if (hasRequest || streams === 'both') stream.onHalfClose?.();
         else fail(new GrpcError(grpcStatus.internal, noRequestMessage));
       };
-      call.onCancel = () => stream.closed?.();
+      call.onCancel = () => stream.onClose?.();
     },
   };
 }

@@ -1,7 +1,7 @@
 // The health endpoints of etcd 3.5 (etcdhttp/health.go): /health in JSON, and /livez and /readyz as
 // lists of checks.
 import { Counter, errorMessage, renderFamily } from '@corral/kit';
-import type { HealthAnswer } from '../v2/v3-service.js';
+import type { HealthResult } from '../v2/v3-service.js';
 import { alarmKind, alarmName } from './machine/alarms.js';
 import type { V3Member } from './calls/v3-member.js';
 
@@ -40,7 +40,7 @@ export class Health {
   }
 
   /** Returns undefined if the path is not a health check. */
-  answer(path: string, query: string): Promise<HealthAnswer> | undefined {
+  handle(path: string, query: string): Promise<HealthResult> | undefined {
     const params = new URLSearchParams(query);
     const excluded = params.getAll('exclude');
     if (path === '/health')
@@ -61,7 +61,7 @@ export class Health {
     ];
   }
 
-  async #checkHealth(excluded: readonly string[], isSerializable: boolean): Promise<HealthAnswer> {
+  async #checkHealth(excluded: readonly string[], isSerializable: boolean): Promise<HealthResult> {
     const reason = await this.#findProblem(excluded, isSerializable);
     const isHealthy = reason === '';
     return { isHealthy, body: JSON.stringify({ health: String(isHealthy), reason }) };
@@ -89,7 +89,7 @@ export class Health {
     type: string,
     checks: readonly (readonly [string, Check])[],
     isVerbose: boolean,
-  ): Promise<HealthAnswer> {
+  ): Promise<HealthResult> {
     const lines: string[] = [];
     let isHealthy = true;
     for (const [name, check] of checks) {

@@ -11,8 +11,8 @@ import {
   writeJsonStreamFailure,
 } from '@corral/etcd3';
 import type { Failure, MessageType } from '@corral/etcd3';
-import { grpcStatus, refusalOfLength } from '@corral/grpc';
-import { drained } from '@corral/kit';
+import { grpcStatus, checkSendLength } from '@corral/grpc';
+import { waitForDrain } from '@corral/kit';
 import type { Scheduler } from './machine/scheduler.js';
 
 const failureHeaders = { 'Content-Type': 'application/json' };
@@ -20,7 +20,7 @@ const headers = { ...failureHeaders, 'Grpc-Metadata-Content-Type': 'application/
 /** Go's server sends a Content-Length for bodies up to this size, and chunks larger ones. */
 const unchunkedBytesMax = 2048;
 
-export function beginBody(response: ServerResponse): void {
+export function writeOkHead(response: ServerResponse): void {
   response.writeHead(200, headers);
 }
 
@@ -50,7 +50,7 @@ function sendText(
   response.end(body);
 }
 
-export class JsonBodies {
+export class JsonBodyWriter {
   readonly #scheduler: Scheduler;
 
   constructor(scheduler: Scheduler) {
@@ -61,7 +61,7 @@ export class JsonBodies {
    * Sends a unary response. If the message would be too large for gRPC, throws a `GrpcError` before
    * sending anything.
    */
-  async answer(
+  async sendResponse(
     response: ServerResponse,
     type: MessageType<object>,
     message: object,
@@ -73,15 +73,15 @@ export class JsonBodies {
     }
     const measure = type.encodeInParts(message);
     const measured = measure === undefined ? undefined : await this.#scheduler.run(measure);
-    const sizeError = refusalOfLength(measured?.length ?? 0);
+    const sizeError = checkSendLength(measured?.length ?? 0);
     if (sizeError !== undefined) throw sizeError;
-    beginBody(response);
+    writeOkHead(response);
     await this.#write(response, chunks);
     response.end();
   }
 
   /** Sends one message of a stream. Returns false if the caller must wait before sending the next. */
-  put(
+  sendStreamMessage(
     response: ServerResponse,
     type: MessageType<object>,
     message: object,
@@ -94,7 +94,7 @@ export class JsonBodies {
   async #write(response: ServerResponse, chunks: Iterable<string>): Promise<void> {
     for (const chunk of chunks) {
       if (response.destroyed) return;
-      if (!response.write(chunk)) await drained(response);
+      if (!response.write(chunk)) await waitForDrain(response);
       await this.#scheduler.next();
     }
   }

@@ -2,12 +2,12 @@
 import type { ServerResponse } from 'node:http';
 import { writeJsonStreamFailure } from '@corral/etcd3';
 import type { Failure, MessageType } from '@corral/etcd3';
-import type { Client } from './calls/calls.js';
-import { beginBody, sendStreamFailure } from './json-bodies.js';
-import type { JsonBodies } from './json-bodies.js';
+import type { StreamClient } from './calls/calls.js';
+import { writeOkHead, sendStreamFailure } from './json-bodies.js';
+import type { JsonBodyWriter } from './json-bodies.js';
 import { Outbox } from './outbox.js';
 
-export class JsonStream implements Client<object> {
+export class JsonStream implements StreamClient<object> {
   readonly #response: ServerResponse;
   readonly #toFailure: (error: unknown) => Failure;
   readonly #outbox: Outbox<object>;
@@ -16,7 +16,7 @@ export class JsonStream implements Client<object> {
   constructor(
     response: ServerResponse,
     type: MessageType<object>,
-    bodies: JsonBodies,
+    bodies: JsonBodyWriter,
     toFailure: (error: unknown) => Failure,
     resume: () => void,
   ) {
@@ -25,7 +25,7 @@ export class JsonStream implements Client<object> {
     const write = (message: object): boolean | Promise<boolean> => {
       if (response.writableEnded) return false;
       this.#ensureHead();
-      return bodies.put(response, type, message);
+      return bodies.sendStreamMessage(response, type, message);
     };
     this.#outbox = new Outbox(write, resume, (error) => this.fail(error));
     response.on('drain', () => {
@@ -55,7 +55,7 @@ export class JsonStream implements Client<object> {
 
   /** The head is sent with the first message. */
   #ensureHead(): void {
-    if (!this.#response.headersSent) beginBody(this.#response);
+    if (!this.#response.headersSent) writeOkHead(this.#response);
   }
 
   /** Runs `run` after the queued messages, unless the response has already ended by then. */

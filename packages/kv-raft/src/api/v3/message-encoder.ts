@@ -34,7 +34,7 @@ export class MessageEncoder {
    * Watchers with the same options share the events of a revision, which are encoded only once
    * unless they are large.
    */
-  encodeNews(response: Sparse<WatchResponse>): Encoded | Promise<Encoded> {
+  encodeWatchResponse(response: Sparse<WatchResponse>): Encoded | Promise<Encoded> {
     const { header, watchId = 0, events, fragment } = response;
     if (events === undefined || fragment === true) return this.encode(watchResponse, response);
     const revision = header?.revision ?? 0;

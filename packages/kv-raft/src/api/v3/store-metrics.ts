@@ -3,9 +3,9 @@
 import { renderFamily } from '@corral/kit';
 import { features } from '../../config/features.js';
 import type { V3Member } from './calls/v3-member.js';
-import type { WatchFigures } from './calls/watches.js';
+import type { WatchStats } from './calls/watches.js';
 
-export function renderStoreMetrics(member: V3Member, watches: WatchFigures): string[] {
+export function renderStoreMetrics(member: V3Member, watches: WatchStats): string[] {
   const { backend, counts, limits, databaseBytes, databaseBytesInUse, machine, times } = member;
   const { store } = machine;
   const gauges: Readonly<Record<string, number>> = {

@@ -4,7 +4,7 @@ import type {
   GrpcConnection,
   GrpcOptions,
   HttpHandler,
-  HttpAnswer,
+  HttpResponse,
   HttpRequest,
 } from '@corral/grpc';
 import { errorMessage, memoryConnection } from '@corral/kit';
@@ -18,19 +18,19 @@ import type { Backend } from '../../member/backend.js';
 import type { V3Service } from '../v2/v3-service.js';
 import type { Failover } from '../../config/failover.js';
 import type { V3Settings } from '../../config/v3-settings.js';
-import { AutoCompactor, historyOf } from './auto-compaction.js';
-import { callTable } from './call-table.js';
+import { AutoCompactor, memberHistory } from './auto-compaction.js';
+import { createCallTable } from './call-table.js';
 import { Admission } from './calls/admission.js';
 import { WebTokens } from './calls/web-tokens.js';
 import { CallMetrics } from './call-metrics.js';
 import { healthMethods } from './grpc-health.js';
-import { makeGateway, turnAway } from './gateway.js';
+import { createGateway, rejectWhileDraining } from './gateway.js';
 import { grpcServices } from './grpc-services.js';
-import { JsonBodies } from './json-bodies.js';
+import { JsonBodyWriter } from './json-bodies.js';
 import { MessageEncoder } from './message-encoder.js';
 import { Health } from './health.js';
-import { LeaseKeeper } from './calls/lease-keeper.js';
-import { logOfSlow } from './calls/store-times.js';
+import { LeaseManager } from './calls/lease-keeper.js';
+import { createSlowRequestLogger } from './calls/store-times.js';
 import { renderFeatures, renderStoreMetrics } from './store-metrics.js';
 import { alarmName } from './machine/alarms.js';
 import { V3RootGate } from './root-gate.js';
@@ -78,7 +78,7 @@ export class V3Api implements V3Service {
   readonly routes: V3Service['routes'];
   readonly #options: GrpcOptions;
   readonly #connections = new Set<GrpcConnection>();
-  readonly #leaseManager: LeaseKeeper;
+  readonly #leaseManager: LeaseManager;
   readonly #watches: Watches;
   readonly #admission: Admission;
   readonly #machine: V3Machine;
@@ -98,16 +98,16 @@ export class V3Api implements V3Service {
     const metrics = new CallMetrics(settings.timesCalls ? clock : undefined);
     this.#metrics = metrics;
     const member = new V3Member(backend, machine, clock, limits, webTokens);
-    member.times.onSlow = logOfSlow(logger, clock);
+    member.times.onSlow = createSlowRequestLogger(logger, clock);
     this.#createCompactor = () =>
-      compaction && new AutoCompactor(historyOf(member), compaction, clock, logger);
-    this.#leaseManager = new LeaseKeeper(member, clock, electionMs);
+      compaction && new AutoCompactor(memberHistory(member), compaction, clock, logger);
+    this.#leaseManager = new LeaseManager(member, clock, electionMs);
     this.#watches = new Watches(member, clock, 3 * electionMs);
     const [leaseManager, watches] = [this.#leaseManager, this.#watches];
-    const calls = callTable({
+    const calls = createCallTable({
       member,
       watches,
-      keeper: leaseManager,
+      leaseManager,
       passwords,
       webTokens,
       prng,
@@ -118,7 +118,7 @@ export class V3Api implements V3Service {
     const onError = (error: unknown, path: string): void => {
       logger.error('a call failed', { call: path, error: errorMessage(error) });
     };
-    const health = healthMethods((client) => this.#watches.join(client));
+    const health = healthMethods((client) => this.#watches.register(client));
     const messageBytesMax = member.limits.requestBytes + grpcOverheadBytes;
     const encoder = new MessageEncoder(machine.scheduler);
     this.#options = {
@@ -132,16 +132,16 @@ export class V3Api implements V3Service {
     const healthChecks = new Health(member);
     this.routes = {
       gateway: settings.gateway
-        ? makeGateway(
+        ? createGateway(
             { calls, admission },
-            new JsonBodies(machine.scheduler),
+            new JsonBodyWriter(machine.scheduler),
             onError,
             messageBytesMax,
             metrics.observe,
           )
         : undefined,
-      turnAway: (response, path) => settings.gateway && turnAway(response, path),
-      health: (path, query) => healthChecks.answer(path, query),
+      turnAway: (response, path) => settings.gateway && rejectWhileDraining(response, path),
+      health: (path, query) => healthChecks.handle(path, query),
       root: new V3RootGate(machine.auth, passwords),
       alarms: () =>
         machine.alarms.all.map(({ memberId, alarm }) => ({
@@ -149,7 +149,7 @@ export class V3Api implements V3Service {
           alarm: alarmName(alarm),
         })),
       metrics: () => [
-        ...renderStoreMetrics(member, this.#watches.figures),
+        ...renderStoreMetrics(member, this.#watches.stats),
         ...renderFeatures(settings.features),
         ...healthChecks.render(),
         ...metrics.render(),
@@ -219,7 +219,7 @@ const hopByHopHeaders = new Set(['connection', 'keep-alive', 'transfer-encoding'
 async function forwardToHttp1(
   { method, path, authority, headers, body, signal }: HttpRequest,
   connect: (connection: Duplex) => void,
-): Promise<HttpAnswer> {
+): Promise<HttpResponse> {
   const [clientSide, serverSide] = memoryConnection();
   connect(serverSide);
   const response = await new Promise<IncomingMessage>((resolve, reject) => {

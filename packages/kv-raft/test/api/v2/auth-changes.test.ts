@@ -5,13 +5,13 @@ import type { UserRequest } from '../../../src/api/v2/auth-changes.js';
 import { encodeUser } from '../../../src/auth/auth-data.js';
 import { Passwords } from '../../../src/auth/passwords.js';
 import type { Backend } from '../../../src/member/backend.js';
-import { authBackend, setFile } from '../../support/auth-backend.js';
+import { createAuthBackend, setKeyCommand } from '../../support/auth-backend.js';
 import type { AuthBackend } from '../../support/auth-backend.js';
 import { FakeHasher } from '../../support/fake-hasher.js';
 import { idleBackend } from '../../support/served-backend.js';
 
 function createFixture(): { changes: AuthChanges; backend: AuthBackend; hasher: FakeHasher } {
-  const backend = authBackend();
+  const backend = createAuthBackend();
   const hasher = new FakeHasher();
   const passwords = new Passwords(hasher, () => backend.auth.revision);
   const fullBackend: Backend = {
@@ -26,8 +26,8 @@ function createFixture(): { changes: AuthChanges; backend: AuthBackend; hasher: 
 
 const emptyRequest: UserRequest = { user: 'bob', password: '', roles: null, grant: [], revoke: [] };
 
-function setUser(name: string, ...roles: string[]): ReturnType<typeof setFile> {
-  return setFile(`/2/users/${name}`, encodeUser({ user: name, password: 'h', roles }));
+function setUser(name: string, ...roles: string[]): ReturnType<typeof setKeyCommand> {
+  return setKeyCommand(`/2/users/${name}`, encodeUser({ user: name, password: 'h', roles }));
 }
 
 describe('AuthChanges', () => {
@@ -37,7 +37,7 @@ describe('AuthChanges', () => {
     await changes.createUser({ ...emptyRequest, password: 'pw' });
     await changes.createRole('r', { read: null, write: null });
 
-    expect(backend.written).toEqual([
+    expect(backend.writtenPaths).toEqual([
       '/2',
       '/2/users',
       '/2/roles',
@@ -50,8 +50,8 @@ describe('AuthChanges', () => {
   it('keeps a role that another member granted concurrently', async () => {
     const { changes, backend } = createFixture();
     backend.apply(setUser('bob', 'a'));
-    backend.before = () => {
-      backend.before = undefined;
+    backend.beforeWrite = () => {
+      backend.beforeWrite = undefined;
       backend.apply(setUser('bob', 'a', 'theirs'));
     };
 
@@ -64,8 +64,8 @@ describe('AuthChanges', () => {
   it('rejects a grant that another member made first', async () => {
     const { changes, backend } = createFixture();
     backend.apply(setUser('bob', 'a'));
-    backend.before = () => {
-      backend.before = undefined;
+    backend.beforeWrite = () => {
+      backend.beforeWrite = undefined;
       backend.apply(setUser('bob', 'a', 'same'));
     };
 
@@ -81,8 +81,8 @@ describe('AuthChanges', () => {
   it('returns 404 if the user is deleted concurrently', async () => {
     const { changes, backend } = createFixture();
     backend.apply(setUser('bob', 'a'));
-    backend.before = () => {
-      backend.before = undefined;
+    backend.beforeWrite = () => {
+      backend.beforeWrite = undefined;
       backend.apply({ kind: 'delete', path: '/2/users/bob', dir: false, recursive: false });
     };
 
@@ -95,7 +95,7 @@ describe('AuthChanges', () => {
     const { changes, backend } = createFixture();
     backend.apply(setUser('bob', 'a'));
     let conflicts = 0;
-    backend.before = () => {
+    backend.beforeWrite = () => {
       conflicts += 1;
       backend.apply(setUser('bob', 'a', `r${conflicts}`));
     };
@@ -109,8 +109,8 @@ describe('AuthChanges', () => {
   it('reports "already enabled" if another member enabled auth concurrently', async () => {
     const { changes, backend } = createFixture();
     backend.apply(setUser('root'));
-    backend.before = ({ kind }) => {
-      if (kind === 'compareAndSwap') backend.apply(setFile('/2/enabled', 'true'));
+    backend.beforeWrite = ({ kind }) => {
+      if (kind === 'compareAndSwap') backend.apply(setKeyCommand('/2/enabled', 'true'));
     };
 
     const outcome = await changes.enable();
@@ -136,7 +136,7 @@ describe('AuthChanges', () => {
     const outcome = await changes.updateUser({ ...emptyRequest, password: 'pw', grant: ['a'] });
 
     expect(outcome).toMatchObject({ status: 404 });
-    expect(hasher.asked).toEqual([]);
+    expect(hasher.passwords).toEqual([]);
   });
 
   it('rejects a password that bcrypt would truncate (73 bytes in 37 characters)', async () => {
@@ -145,17 +145,17 @@ describe('AuthChanges', () => {
     const outcome = await changes.createUser({ ...emptyRequest, password: `${'é'.repeat(36)}x` });
 
     expect(outcome).toMatchObject({ ok: false, status: 400 });
-    expect(hasher.asked).toEqual([]);
+    expect(hasher.passwords).toEqual([]);
   });
 
   it('fails with "too many requests" when the hashing queue is full', async () => {
     const { changes, backend, hasher } = createFixture();
-    hasher.answer = undefined;
+    hasher.result = undefined;
 
     const outcome = await changes.createUser({ ...emptyRequest, password: 'pw' });
 
     expect(outcome).toEqual({ ok: false, failure: 'E_RAFT_TOO_MANY_REQUESTS' });
-    expect(backend.written).toEqual([]);
+    expect(backend.writtenPaths).toEqual([]);
   });
 
   it("returns the cluster's failure from every operation", async () => {

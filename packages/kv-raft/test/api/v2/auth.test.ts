@@ -2,18 +2,18 @@
 // responses are in sequences/auth-*.txt.
 import { beforeAll, describe, expect, it } from 'vitest';
 import { encodeUser } from '../../../src/auth/auth-data.js';
-import { authBackend, setFile } from '../../support/auth-backend.js';
-import { exchange, form, get } from '../../support/exchange.js';
-import type { Answer } from '../../support/exchange.js';
+import { createAuthBackend, setKeyCommand } from '../../support/auth-backend.js';
+import { exchange, sendForm, get } from '../../support/exchange.js';
+import type { RawResponse } from '../../support/exchange.js';
 import { FakeHasher, fakeHash } from '../../support/fake-hasher.js';
 import {
-  settled,
-  singleMemberWords,
-  start,
+  waitForStartup,
+  singleMemberArgs,
+  startFromArgs,
   sharedMember,
   temporaryDirectory,
 } from '../../support/member.js';
-import { serve } from '../../support/served-backend.js';
+import { serveBackend } from '../../support/served-backend.js';
 
 function basicAuth(name: string, password: string): Record<string, string> {
   return {
@@ -29,14 +29,14 @@ function put(
   path: string,
   body: unknown,
   headers: Record<string, string> = {},
-): Promise<Answer> {
+): Promise<RawResponse> {
   return exchange(url, { method: 'PUT', path, headers, body: JSON.stringify(body) });
 }
 
 /** Enables auth. User bob has full access under /a, and guests have none. */
 async function setUpAuth(url: string): Promise<void> {
-  await form(url, 'PUT', '/v2/keys/a/own', 'value=mine');
-  await form(url, 'PUT', '/v2/keys/secret', 'value=TOPSECRET');
+  await sendForm(url, 'PUT', '/v2/keys/a/own', 'value=mine');
+  await sendForm(url, 'PUT', '/v2/keys/secret', 'value=TOPSECRET');
   const kv = { read: ['/a/*'], write: ['/a/*'] };
   await put(url, '/v2/auth/roles/r', { role: 'r', permissions: { kv } });
   await put(url, '/v2/auth/roles/guest', { role: 'guest' });
@@ -154,12 +154,12 @@ describe('access without permission', () => {
 
     const guest = await put(member.url, path, level);
     const bob = await put(member.url, path, level, asBob);
-    const levelsBefore = [...member.levels];
+    const levelsBefore = [...member.logLevels];
     const root = await put(member.url, path, level, asRoot);
 
     expect([guest.status, bob.status, root.status]).toEqual([401, 401, 204]);
     expect(levelsBefore).toEqual([]);
-    expect(member.levels).toEqual(['debug']);
+    expect(member.logLevels).toEqual(['debug']);
   });
 });
 
@@ -193,13 +193,13 @@ describe('permitted requests with auth enabled', () => {
 describe('users and roles', () => {
   it('survive a restart', async () => {
     await using directory = await temporaryDirectory();
-    const args = singleMemberWords(directory.path);
-    const first = await start(args);
-    await settled(first.clientUrls[0]!);
+    const args = singleMemberArgs(directory.path);
+    const first = await startFromArgs(args);
+    await waitForStartup(first.clientUrls[0]!);
     await setUpAuth(first.clientUrls[0]!);
     await first.stop({ graceMs: 0 });
 
-    const restarted = await start(args);
+    const restarted = await startFromArgs(args);
     const url = restarted.clientUrls[0]!;
     const guest = await get(url, '/v2/keys/a/own');
     const bob = await exchange(url, { method: 'GET', path: '/v2/keys/a/own', headers: asBob });
@@ -213,7 +213,7 @@ describe('users and roles', () => {
     ['2.0.0', '2.0.0'],
     ['1.9.0', '1.9.0'],
   ])('are unavailable while the cluster version is %s', async (_label, cluster) => {
-    await using served = await serve({ versions: { server: '2.3.8', cluster } });
+    await using served = await serveBackend({ versions: { server: '2.3.8', cluster } });
 
     const response = await get(served.url, '/v2/auth/users');
 
@@ -248,16 +248,16 @@ describe('users and roles', () => {
 
 describe('a full password hashing queue', () => {
   it('causes a 503 response and changes nothing', async () => {
-    const backend = authBackend();
+    const backend = createAuthBackend();
     const root = encodeUser({ user: 'root', password: fakeHash('r'), roles: null });
-    backend.apply(setFile('/2/users/root', root));
-    backend.apply(setFile('/2/enabled', 'true'));
+    backend.apply(setKeyCommand('/2/users/root', root));
+    backend.apply(setKeyCommand('/2/enabled', 'true'));
     const hasher = new FakeHasher();
-    hasher.answer = undefined;
+    hasher.result = undefined;
     const { store, auth } = backend;
     const versions = { server: '2.3.8', cluster: '2.3.0' };
     const overrides = { store, auth, versions, write: backend.write };
-    await using served = await serve(overrides, undefined, hasher);
+    await using served = await serveBackend(overrides, undefined, hasher);
     const headers = asRoot;
 
     const key = await exchange(served.url, { method: 'DELETE', path: '/v2/keys/a', headers });
@@ -266,6 +266,6 @@ describe('a full password hashing queue', () => {
     expect([key.status, users.status]).toEqual([503, 503]);
     expect(key.body).toContain('"cause":"etcdserver: too many requests"');
     expect(users.body).toBe('{"message":"etcdserver: too many requests"}');
-    expect(backend.written).toEqual([]);
+    expect(backend.writtenPaths).toEqual([]);
   });
 });

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { IncomingMessage, ServerResponse } from 'node:http';
 import { Socket, connect } from 'node:net';
-import { Connections } from '@corral/kit';
+import { ConnectionTracker } from '@corral/kit';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { ClientListeners } from '../../../src/api/listeners.js';
 import { get } from '../../support/exchange.js';
@@ -101,7 +101,7 @@ describe('the connection limit', () => {
   });
 
   it('evicts one connection for each new one in a burst', () => {
-    const connections = new Connections({ most: 2, mostPerAddress: 0 });
+    const connections = new ConnectionTracker({ most: 2, mostPerAddress: 0 });
     const sockets = [1, 2, 3, 4, 5].map((port) => fakeSocket(port));
 
     for (const socket of sockets) connections.add(socket);
@@ -133,7 +133,7 @@ describe('the connection limit', () => {
   });
 
   it('tells apart TLS connections from the same remote port to different local ports', () => {
-    const connections = new Connections({ most: 2, mostPerAddress: 0 });
+    const connections = new ConnectionTracker({ most: 2, mostPerAddress: 0 });
     const sockets = [fakeSocket(1), fakeSocket(2), fakeSocket(3)];
     const secure = fakeSocket(1);
 
@@ -147,7 +147,7 @@ describe('the connection limit', () => {
   });
 
   it('counts the IPv6 addresses of one /64 network as one client', () => {
-    const connections = new Connections({ most: 9, mostPerAddress: 1 });
+    const connections = new ConnectionTracker({ most: 9, mostPerAddress: 1 });
     const addresses = ['2001:db8::1', '2001:db8::2:3', '2001:db8:0:1::1', '::1', '::ffff:10.0.0.1'];
     const sockets = [...addresses, '::ffff:10.0.0.2'].map((address) => fakeSocket(1, address));
 

@@ -4,9 +4,9 @@ import { IncomingMessage } from 'node:http';
 import { Socket } from 'node:net';
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { Doubts } from '../../../src/api/v2/doubts.js';
-import { exchange, formType, get, parsed } from '../../support/exchange.js';
-import type { Asked } from '../../support/exchange.js';
+import { SuspiciousRequests } from '../../../src/api/v2/doubts.js';
+import { exchange, formType, get, parseV2Response } from '../../support/exchange.js';
+import type { RawRequest } from '../../support/exchange.js';
 import { startSingleMember } from '../../support/member.js';
 import type { TestMember } from '../../support/member.js';
 
@@ -24,12 +24,12 @@ afterAll(async () => {
   await lenient[Symbol.asyncDispose]();
 });
 
-function put(type: string | undefined, body: string, query = ''): Asked {
+function put(type: string | undefined, body: string, query = ''): RawRequest {
   const headers = type === undefined ? {} : { 'Content-Type': type };
   return { method: 'PUT', path: `/v2/keys/doubt${query}`, headers, body };
 }
 
-const suspiciousCases: readonly (readonly [string, Asked, number, number, string])[] = [
+const suspiciousCases: readonly (readonly [string, RawRequest, number, number, string])[] = [
   [
     'a body whose content type is not a form',
     put('application/json', '{"value":"secret"}'),
@@ -66,11 +66,11 @@ describe('a suspicious request', () => {
     async (_label, request, status, code, cause) => {
       const response = await exchange(strict.url, request);
 
-      expect([response.status, parsed(response).errorCode, parsed(response).cause]).toEqual([
-        status,
-        code,
-        cause,
-      ]);
+      expect([
+        response.status,
+        parseV2Response(response).errorCode,
+        parseV2Response(response).cause,
+      ]).toEqual([status, code, cause]);
       expect((await get(strict.url, '/v2/keys/doubt')).status).toBe(404);
     },
   );
@@ -78,7 +78,7 @@ describe('a suspicious request', () => {
   it('is rejected in strict mode even if the parameter resembles no known one', async () => {
     const response = await exchange(strict.url, put(formType, 'value=a&b', '?x=1'));
 
-    expect(parsed(response).cause).toBe('unknown parameter "x"');
+    expect(parseV2Response(response).cause).toBe('unknown parameter "x"');
   });
 
   it('is handled as in etcd by default, and logged once a minute without its values', async () => {
@@ -98,13 +98,17 @@ describe('a suspicious request', () => {
 
   it('has only its first parameter names checked, because a form may have millions', () => {
     const log = new RecordingLog();
-    const suspiciousRequests = new Doubts({ strict: false, clock: new ManualClock(), logger: log });
+    const suspiciousRequests = new SuspiciousRequests({
+      strict: false,
+      clock: new ManualClock(),
+      logger: log,
+    });
     let namesRead = 0;
     function* names(): Generator<string> {
       while (namesRead < 10_000) yield `x${(namesRead += 1)}`;
     }
 
-    suspiciousRequests.ofNames(new IncomingMessage(new Socket()), names());
+    suspiciousRequests.checkParamNames(new IncomingMessage(new Socket()), names());
 
     expect(namesRead).toBeLessThan(100);
   });

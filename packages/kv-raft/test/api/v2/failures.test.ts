@@ -1,9 +1,9 @@
 // The error responses that clients get when the member cannot execute their requests. The tests use
 // a stub backend.
 import { describe, expect, it } from 'vitest';
-import type { MemberRefusal, RequestFailure } from '../../../src/member/backend.js';
+import type { MemberRejection, RequestFailure } from '../../../src/member/backend.js';
 import { exchange, get } from '../../support/exchange.js';
-import { serve } from '../../support/served-backend.js';
+import { serveBackend } from '../../support/served-backend.js';
 
 const failureCases: readonly (readonly [RequestFailure, string])[] = [
   ['E_RAFT_TIMEOUT', 'etcdserver: request timed out'],
@@ -27,7 +27,7 @@ describe('a request that fails in the member', () => {
     'returns 500 with code 300 and the cause for %s',
     async (failure, cause) => {
       const outcome = { ok: false, failure } as const;
-      await using server = await serve({
+      await using server = await serveBackend({
         write: () => Promise.resolve(outcome),
         readBarrier: () => Promise.resolve(outcome),
       });
@@ -43,7 +43,7 @@ describe('a request that fails in the member', () => {
   );
 
   it('returns 503 for E_RAFT_REMOVED, to show that it was not executed', async () => {
-    await using server = await serve({
+    await using server = await serveBackend({
       write: () => Promise.resolve({ ok: false, failure: 'E_RAFT_REMOVED' }),
     });
 
@@ -54,7 +54,9 @@ describe('a request that fails in the member', () => {
   });
 
   it('returns a generic 500 for an internal error, and logs the details', async () => {
-    await using server = await serve({ write: () => Promise.reject(new Error('secret detail')) });
+    await using server = await serveBackend({
+      write: () => Promise.reject(new Error('secret detail')),
+    });
 
     const response = await exchange(server.url, { method: 'PUT', path: '/v2/keys/a?value=1' });
 
@@ -67,7 +69,7 @@ describe('a request that fails in the member', () => {
 });
 
 describe('a rejected membership change', () => {
-  const rejectionCases: readonly (readonly [MemberRefusal, number, string])[] = [
+  const rejectionCases: readonly (readonly [MemberRejection, number, string])[] = [
     [{ kind: 'id-exists' }, 409, 'etcdserver: ID exists'],
     [{ kind: 'peer-url-exists' }, 409, 'etcdserver: peerURL exists'],
     [{ kind: 'not-found' }, 404, 'No such member: ab'],
@@ -80,7 +82,7 @@ describe('a rejected membership change', () => {
     'maps %j to status %d and message %j',
     async (rejection, status, message) => {
       const requestedIds: string[] = [];
-      await using server = await serve({
+      await using server = await serveBackend({
         updateMember: (id) => {
           requestedIds.push(id);
           return Promise.resolve({ ok: false, refusal: rejection });
@@ -100,7 +102,7 @@ describe('a rejected membership change', () => {
   );
 
   it('returns 410 when deleting a member that was already removed', async () => {
-    await using server = await serve({});
+    await using server = await serveBackend({});
 
     const response = await exchange(server.url, { method: 'DELETE', path: '/v2/members/00ab' });
 
@@ -113,7 +115,7 @@ describe('a rejected membership change', () => {
 
 describe('a member without a leader', () => {
   it('reports that on its status endpoints, and still serves reads', async () => {
-    await using server = await serve({});
+    await using server = await serveBackend({});
 
     const responses = await Promise.all(
       ['/v2/members/leader', '/v2/stats/leader', '/health', '/version', '/v2/keys'].map((path) =>
@@ -131,7 +133,7 @@ describe('a member without a leader', () => {
   });
 
   it('reports itself unhealthy even if the read barrier never completes', async () => {
-    await using server = await serve({ readBarrier: () => new Promise(() => undefined) });
+    await using server = await serveBackend({ readBarrier: () => new Promise(() => undefined) });
 
     const response = await get(server.url, '/health');
 
@@ -139,7 +141,7 @@ describe('a member without a leader', () => {
   });
 
   it('reports its stats with an empty leader, and omits zero rates', async () => {
-    await using server = await serve({});
+    await using server = await serveBackend({});
 
     const response = await get(server.url, '/v2/stats/self');
 

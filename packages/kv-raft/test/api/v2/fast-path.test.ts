@@ -4,15 +4,21 @@ import { once } from 'node:events';
 import { createServer, request as httpRequest } from 'node:http';
 import { connect } from 'node:net';
 import type { AddressInfo, Socket } from 'node:net';
-import { giveToNode, inFrontOfNode, randomPrng, seededPrng, systemClock } from '@corral/kit';
-import type { WholeRequest } from '@corral/kit';
+import {
+  passToNodeServer,
+  interceptConnections,
+  randomPrng,
+  seededPrng,
+  systemClock,
+} from '@corral/kit';
+import type { FastPathRequest } from '@corral/kit';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { FastPath } from '../../../src/api/v2/fast-path.js';
-import type { Answerer } from '../../../src/api/v2/fast-path.js';
-import type { Answer } from '../../../src/api/v2/reply.js';
+import type { FastPathHandler } from '../../../src/api/v2/fast-path.js';
+import type { BufferedResponse } from '../../../src/api/v2/reply.js';
 import type { WatchReader } from '../../../src/api/v2/watch-reader.js';
 import { randomRequest } from '../../fuzz/requests.js';
-import type { Asked } from '../../support/exchange.js';
+import type { RawRequest } from '../../support/exchange.js';
 import { startSingleMember } from '../../support/member.js';
 
 const requestCount = Number(process.env['FUZZ_REQUESTS'] ?? 500);
@@ -21,39 +27,39 @@ const seed = Number(process.env['FUZZ_SEED'] ?? randomPrng().below(2 ** 31));
 type TestServer = {
   readonly port: number;
   /** The requests that the fast path handled, and those that Node's server handled. */
-  readonly short: WholeRequest[];
-  readonly long: string[];
+  readonly fastRequests: FastPathRequest[];
+  readonly nodeRequests: string[];
   /** The timeout that each socket had when it was passed to Node. */
   readonly timeoutsMs: (number | undefined)[];
   /** The number of responses that have been flushed. */
-  readonly left: () => number;
+  readonly flushedCount: () => number;
   /** Starts closing connections after their response. */
   readonly drain: () => void;
   /** Sets the idle timeout of the open connections. */
-  readonly limitIdle: (limitMs: number) => void;
+  readonly setIdleTimeout: (limitMs: number) => void;
 };
 
 const idleMs = 60_000;
 
 /** Starts a server whose response body is "short" on the fast path, and "long" through Node. */
-async function startServer(handler: Partial<Answerer> = {}): Promise<TestServer> {
+async function startServer(handler: Partial<FastPathHandler> = {}): Promise<TestServer> {
   const fixture = {
-    short: [] as WholeRequest[],
-    long: [] as string[],
+    fastRequests: [] as FastPathRequest[],
+    nodeRequests: [] as string[],
     timeoutsMs: [] as (number | undefined)[],
   };
   let isDraining = handler.isDraining ?? false;
   let flushedCount = 0;
   const fastPath = new FastPath({
-    onAsked: () => undefined,
-    onAnswered: () => (flushedCount += 1),
+    onBusy: () => undefined,
+    onIdle: () => (flushedCount += 1),
     idleMs,
   });
   const fastResponse = { status: 200, headers: [], body: 'short' };
   fastPath.serve(
     {
       answer(request) {
-        fixture.short.push(request);
+        fixture.fastRequests.push(request);
         return fastResponse;
       },
       ...handler,
@@ -64,15 +70,15 @@ async function startServer(handler: Partial<Answerer> = {}): Promise<TestServer>
     systemClock,
   );
   const server = createServer((request, response) => {
-    fixture.long.push(`${request.method} ${request.url}`);
+    fixture.nodeRequests.push(`${request.method} ${request.url}`);
     request.resume().on('end', () => response.end('long'));
   });
   const sockets: Socket[] = [];
-  inFrontOfNode(server, (socket, toNode) => {
+  interceptConnections(server, (socket, toNode) => {
     sockets.push(socket);
-    fastPath.take(socket, (bytes) => {
+    fastPath.accept(socket, (bytes) => {
       fixture.timeoutsMs.push(socket.timeout);
-      giveToNode(socket, bytes, toNode);
+      passToNodeServer(socket, bytes, toNode);
     });
   });
   server.listen(0, '127.0.0.1');
@@ -84,11 +90,11 @@ async function startServer(handler: Partial<Answerer> = {}): Promise<TestServer>
   return {
     ...fixture,
     port: (server.address() as AddressInfo).port,
-    left: () => flushedCount,
+    flushedCount: () => flushedCount,
     drain: () => {
       isDraining = true;
     },
-    limitIdle: (limitMs) => {
+    setIdleTimeout: (limitMs) => {
       for (const socket of sockets) {
         expect(socket.timeout).toBe(idleMs);
         socket.setTimeout(limitMs);
@@ -112,7 +118,7 @@ class Client {
   }
 
   /** Waits for `count` responses and returns their bodies. */
-  async answers(count: number): Promise<readonly string[]> {
+  async waitForResponses(count: number): Promise<readonly string[]> {
     for (;;) {
       const bodies = this.text.match(/short|long|late/g) ?? [];
       if (bodies.length >= count) return bodies;
@@ -131,15 +137,17 @@ describe('a connection', () => {
     const client = new Client(fixture.port);
 
     client.send(getRequest);
-    await client.answers(1);
+    await client.waitForResponses(1);
     client.send(putRequest);
-    await client.answers(2);
+    await client.waitForResponses(2);
 
-    expect(fixture.short.map(({ method, url, body }) => [method, url, body.toString()])).toEqual([
+    expect(
+      fixture.fastRequests.map(({ method, url, body }) => [method, url, body.toString()]),
+    ).toEqual([
       ['GET', '/v2/keys/a?quorum=true', ''],
       ['PUT', '/v2/keys/a', 'value=1'],
     ]);
-    expect(fixture.long).toEqual([]);
+    expect(fixture.nodeRequests).toEqual([]);
   });
 
   it.each([
@@ -158,13 +166,13 @@ describe('a connection', () => {
     const fixture = await startServer();
     const client = new Client(fixture.port);
     client.send(getRequest);
-    await client.answers(1);
+    await client.waitForResponses(1);
 
     client.send(bytes);
-    if (!/HEAD/.test(bytes)) await client.answers(2);
+    if (!/HEAD/.test(bytes)) await client.waitForResponses(2);
 
-    await expect.poll(() => fixture.long).toEqual([bytes.split(' ', 2).join(' ')]);
-    expect(fixture.short).toHaveLength(1);
+    await expect.poll(() => fixture.nodeRequests).toEqual([bytes.split(' ', 2).join(' ')]);
+    expect(fixture.fastRequests).toHaveLength(1);
   });
 
   it('has its timeout cleared when it leaves the fast path', async () => {
@@ -172,7 +180,7 @@ describe('a connection', () => {
     const client = new Client(fixture.port);
 
     client.send('GET /version HTTP/1.1\r\nHost: a\r\n\r\n');
-    await client.answers(1);
+    await client.waitForResponses(1);
 
     expect(fixture.timeoutsMs).toEqual([0]);
   });
@@ -182,11 +190,11 @@ describe('a connection', () => {
     const client = new Client(fixture.port);
 
     client.send(getRequest + putRequest.slice(0, -3));
-    expect(await client.answers(1)).toEqual(['short']);
+    expect(await client.waitForResponses(1)).toEqual(['short']);
     client.send(putRequest.slice(-3) + getRequest);
 
-    expect(await client.answers(3)).toEqual(['short', 'long', 'long']);
-    expect(fixture.long).toEqual(['PUT /v2/keys/a', 'GET /v2/keys/a?quorum=true']);
+    expect(await client.waitForResponses(3)).toEqual(['short', 'long', 'long']);
+    expect(fixture.nodeRequests).toEqual(['PUT /v2/keys/a', 'GET /v2/keys/a?quorum=true']);
   });
 
   it('gets one write of responses for requests that arrive in one chunk', async () => {
@@ -197,9 +205,9 @@ describe('a connection', () => {
 
     client.send(getRequest + putRequest + getRequest);
 
-    expect(await client.answers(3)).toEqual(['short', 'short', 'short']);
+    expect(await client.waitForResponses(3)).toEqual(['short', 'short', 'short']);
     expect(chunks).toHaveLength(1);
-    expect(fixture.short.map(({ method, body }) => method + body.toString())).toEqual([
+    expect(fixture.fastRequests.map(({ method, body }) => method + body.toString())).toEqual([
       'GET',
       'PUTvalue=1',
       'GET',
@@ -221,10 +229,10 @@ describe('a connection', () => {
     client.send(getRequest.replace('Host', 'Cookie: b\r\nHost'));
     const other = new Client(fixture.port);
     other.send('GET /version HTTP/1.1\r\nHost: a\r\n\r\n');
-    await other.answers(1);
+    await other.waitForResponses(1);
     responders[0]?.();
 
-    expect(await client.answers(2)).toEqual(['late', 'long']);
+    expect(await client.waitForResponses(2)).toEqual(['late', 'long']);
   });
 
   it('closes after the response if the member is draining or the client has half-closed', async () => {
@@ -244,20 +252,20 @@ describe('a connection', () => {
 
 /** A handler whose responses the test sends by calling `responders`. */
 function manualResponses(): {
-  readonly tell: ((body?: string) => void)[];
-  readonly answer: Answerer['answer'];
+  readonly responders: ((body?: string) => void)[];
+  readonly answer: FastPathHandler['answer'];
 } {
   const responders: ((body?: string) => void)[] = [];
-  const respond = (): Promise<Answer> =>
+  const respond = (): Promise<BufferedResponse> =>
     new Promise((resolve) => {
       responders.push((body = 'late') => resolve({ status: 200, headers: [], body }));
     });
-  return { tell: responders, answer: respond };
+  return { responders, answer: respond };
 }
 
 describe('a request pipelined after a pending one', () => {
   it('gets a response even if the client has half-closed', async () => {
-    const { tell: responders, answer: respond } = manualResponses();
+    const { responders, answer: respond } = manualResponses();
     const fixture = await startServer({ answer: respond });
     const client = new Client(fixture.port);
     client.send(putRequest);
@@ -274,7 +282,7 @@ describe('a request pipelined after a pending one', () => {
   });
 
   it('is not executed if the connection closes after the first response', async () => {
-    const { tell: responders, answer: respond } = manualResponses();
+    const { responders, answer: respond } = manualResponses();
     const fixture = await startServer({ answer: respond });
     const client = new Client(fixture.port);
     client.send(putRequest);
@@ -291,7 +299,7 @@ describe('a request pipelined after a pending one', () => {
   });
 
   it('is not executed while the client is not reading', async () => {
-    const { tell: responders, answer: respond } = manualResponses();
+    const { responders, answer: respond } = manualResponses();
     const fixture = await startServer({ answer: respond });
     const client = new Client(fixture.port);
     client.socket.pause();
@@ -304,15 +312,17 @@ describe('a request pipelined after a pending one', () => {
     await waitUntilReceived(fixture);
     responders[0]?.('x'.repeat(bytes));
     await waitUntilReceived(fixture);
-    expect([responders.length, fixture.left()]).toEqual([1, 0]);
+    expect([responders.length, fixture.flushedCount()]).toEqual([1, 0]);
 
     client.socket.resume();
     const pollOptions = { timeout: 30_000 };
-    await expect.poll(() => [responders.length, fixture.left()], pollOptions).toEqual([2, 1]);
+    await expect
+      .poll(() => [responders.length, fixture.flushedCount()], pollOptions)
+      .toEqual([2, 1]);
   });
 
   it('keeps its order among thousands that arrive at once', async () => {
-    const { tell: responders, answer: respond } = manualResponses();
+    const { responders, answer: respond } = manualResponses();
     const handledUrls: string[] = [];
     const fixture = await startServer({
       answer: (request, createReader) => {
@@ -328,15 +338,15 @@ describe('a request pipelined after a pending one', () => {
     const rawRequests = urls.map((url) => getRequest.replace(/\/v2\S+/, url));
 
     client.send([...rawRequests.slice(0, 10), putRequest, ...rawRequests.slice(10)].join(''));
-    await client.answers(10);
+    await client.waitForResponses(10);
     await waitUntilReceived(fixture);
     expect([responders.length, handledUrls.length]).toEqual([1, 11]);
     responders[0]?.();
-    const bodies = await client.answers(3_001);
+    const bodies = await client.waitForResponses(3_001);
 
     expect(bodies.indexOf('late')).toBe(10);
     // If a request was split across TCP reads, Node handled it and all later ones.
-    const nodeUrls = fixture.long.slice(1).map((line) => line.replace('GET ', ''));
+    const nodeUrls = fixture.nodeRequests.slice(1).map((line) => line.replace('GET ', ''));
     expect([...handledUrls, ...nodeUrls].filter((url) => url !== '/v2/keys/a')).toEqual(urls);
   });
 });
@@ -345,13 +355,13 @@ describe('a request pipelined after a pending one', () => {
 async function waitUntilReceived({ port }: TestServer): Promise<void> {
   const other = new Client(port);
   other.send('GET /version HTTP/1.1\r\nHost: a\r\n\r\n');
-  await other.answers(1);
+  await other.waitForResponses(1);
 }
 
 /** Returns the raw status, headers and body, with the headers that always differ masked. */
 function sendRequest(
   url: string,
-  { method, path, headers, body }: Asked,
+  { method, path, headers, body }: RawRequest,
   extraHeaders: object,
 ): Promise<unknown> {
   const { hostname: host, port } = new URL(url);
@@ -417,7 +427,7 @@ describe('a watch', () => {
   );
 
   it('may idle indefinitely, unless a request is pipelined after it', async () => {
-    const respond: Answerer['answer'] = (_request, createReader) => {
+    const respond: FastPathHandler['answer'] = (_request, createReader) => {
       createReader().begin([]);
       return 'pieces';
     };
@@ -430,7 +440,7 @@ describe('a watch', () => {
 
     // Shorten the timeout only now, because on a busy machine the requests may take longer than
     // that to arrive.
-    fixture.limitIdle(20);
+    fixture.setIdleTimeout(20);
     pipeliningWatcher.send(getRequest);
     await once(pipeliningWatcher.socket, 'close');
 
@@ -439,7 +449,7 @@ describe('a watch', () => {
 
   it("leaves the next request to Node's server after a draining member ends it", async () => {
     const readers: WatchReader[] = [];
-    const respond: Answerer['answer'] = (_request, createReader) => {
+    const respond: FastPathHandler['answer'] = (_request, createReader) => {
       if (readers.length > 0) return undefined;
       const reader = createReader();
       readers.push(reader);
@@ -455,13 +465,13 @@ describe('a watch', () => {
     readers[0]?.end();
     client.send(putRequest);
 
-    expect(await client.answers(1)).toEqual(['long']);
+    expect(await client.waitForResponses(1)).toEqual(['long']);
   });
 
   it('holds back later requests until its lagging client has read everything', async () => {
     const readers: WatchReader[] = [];
-    const { tell: responders, answer: respondLater } = manualResponses();
-    const respond: Answerer['answer'] = (request, createReader) => {
+    const { responders, answer: respondLater } = manualResponses();
+    const respond: FastPathHandler['answer'] = (request, createReader) => {
       if (request.method === 'PUT') return respondLater(request, createReader);
       const reader = createReader();
       readers.push(reader);

@@ -1,8 +1,8 @@
 // The -limit-* flags. Each test sends a request that exceeds a limit, both to a member with the
 // limit and to one without.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { exchange, form, get, open, parsed } from '../../support/exchange.js';
-import type { Asked } from '../../support/exchange.js';
+import { exchange, sendForm, get, open, parseV2Response } from '../../support/exchange.js';
+import type { RawRequest } from '../../support/exchange.js';
 import { startSingleMember } from '../../support/member.js';
 import type { TestMember } from '../../support/member.js';
 
@@ -24,7 +24,7 @@ beforeAll(async () => {
   const args = Object.entries(limits).map(([name, value]) => `-limit-${name}=${value}`);
   [limited, unlimited] = await Promise.all([startSingleMember(args), startSingleMember()]);
   for (const { url } of [limited, unlimited]) {
-    for (let i = 0; i < 11; i += 1) await form(url, 'PUT', `/v2/keys/many/${i}`, 'value=x');
+    for (let i = 0; i < 11; i += 1) await sendForm(url, 'PUT', `/v2/keys/many/${i}`, 'value=x');
   }
 });
 afterAll(async () => {
@@ -32,7 +32,7 @@ afterAll(async () => {
   await unlimited[Symbol.asyncDispose]();
 });
 
-const put = (path: string, body = 'value=1'): Asked => ({
+const put = (path: string, body = 'value=1'): RawRequest => ({
   method: 'PUT',
   path: `/v2/keys${path}`,
   headers: { 'Content-Type': 'application/x-www-form-urlencoded' },
@@ -41,7 +41,7 @@ const put = (path: string, body = 'value=1'): Asked => ({
 const manyHeaders = Object.fromEntries(Array.from({ length: 40 }, (_, i) => [`X-${i}`, 'x']));
 
 describe('a request over a limit', () => {
-  it.each<[string, Asked, number, string]>([
+  it.each<[string, RawRequest, number, string]>([
     [
       'url-bytes',
       { method: 'GET', path: `/v2/keys?x=${'x'.repeat(2_048)}` },
@@ -75,7 +75,7 @@ describe('a request over a limit', () => {
       const rejected = await exchange(limited.url, request);
       const accepted = await exchange(unlimited.url, request);
 
-      expect([rejected.status, parsed(rejected).cause]).toEqual([status, cause]);
+      expect([rejected.status, parseV2Response(rejected).cause]).toEqual([status, cause]);
       expect([200, 201]).toContain(accepted.status);
     },
   );
@@ -93,9 +93,9 @@ describe('a request over a limit', () => {
 
     const rejected = await get(limited.url, path);
     first.destroy();
-    await form(limited.url, 'PUT', '/v2/keys/watched', 'value=1');
+    await sendForm(limited.url, 'PUT', '/v2/keys/watched', 'value=1');
 
-    expect([rejected.status, parsed(rejected).cause]).toEqual([
+    expect([rejected.status, parseV2Response(rejected).cause]).toEqual([
       503,
       'etcdserver: too many requests',
     ]);

@@ -3,12 +3,12 @@ import { Writable } from 'node:stream';
 import { ManualClock } from '@corral/kit/testing';
 import { Store } from '@corral/store';
 import { describe, expect, it } from 'vitest';
-import { LongAnswers } from '../../../src/api/v2/long-answers.js';
-import type { LongAnswer } from '../../../src/api/v2/long-answers.js';
-import { ListingText } from '../../../src/api/v2/render.js';
+import { LargeResponses } from '../../../src/api/v2/long-answers.js';
+import type { LargeResponse } from '../../../src/api/v2/long-answers.js';
+import { ListingRenderer } from '../../../src/api/v2/render.js';
 import type { WatchReader } from '../../../src/api/v2/watch-reader.js';
 import { exchange, get } from '../../support/exchange.js';
-import { serve } from '../../support/served-backend.js';
+import { serveBackend } from '../../support/served-backend.js';
 
 const fileFields = { dir: false, expiration: undefined, refresh: false };
 
@@ -58,7 +58,7 @@ class SlowReader implements WatchReader {
   }
 
   /** Consumes everything that has been written so far. */
-  async take(): Promise<void> {
+  async consume(): Promise<void> {
     while (this.#acknowledge !== undefined) {
       const acknowledge = this.#acknowledge;
       this.#acknowledge = undefined;
@@ -70,46 +70,46 @@ class SlowReader implements WatchReader {
 
 class Fixture {
   readonly clock = new ManualClock();
-  readonly turns: (() => void)[] = [];
-  readonly answers = new LongAnswers({
+  readonly deferred: (() => void)[] = [];
+  readonly responses = new LargeResponses({
     clock: this.clock,
-    defer: (run) => void this.turns.push(run),
+    defer: (run) => void this.deferred.push(run),
   });
   readonly store = createStore(1_000);
 
-  hold(): LongAnswer | undefined {
+  open(): LargeResponse | undefined {
     const result = this.store.list('/1', { recursive: true, sorted: false });
     if (!('listing' in result)) throw new Error('there is nothing to list');
-    const text = new ListingText(result.listing, 0);
-    return this.answers.hold(result.listing, text, text.next(1));
+    const text = new ListingRenderer(result.listing, 0);
+    return this.responses.open(result.listing, text, text.next(1));
   }
 
-  begin(): SlowReader {
+  start(): SlowReader {
     const reader = new SlowReader();
-    this.hold()?.begin(reader, []);
+    this.open()?.start(reader, []);
     return reader;
   }
 
-  turn(): void {
-    this.turns.shift()?.();
+  runIteration(): void {
+    this.deferred.shift()?.();
   }
 }
 
 describe('a large response', () => {
   it('continues only after the client has consumed the previous chunks', async () => {
     const fixture = new Fixture();
-    const reader = fixture.begin();
-    expect(fixture.turns).toHaveLength(0);
+    const reader = fixture.start();
+    expect(fixture.deferred).toHaveLength(0);
 
     for (let iteration = 0; !reader.isEnded && iteration < 100; iteration += 1) {
-      await reader.take();
+      await reader.consume();
       const lengthBefore = reader.text.length;
-      fixture.turn();
+      fixture.runIteration();
       expect(reader.text.length - lengthBefore).toBeLessThan(300_000);
     }
 
     expect(reader.text.match(/"value"/g)).toHaveLength(1_000);
-    expect([fixture.answers.size, fixture.turns.length]).toEqual([0, 0]);
+    expect([fixture.responses.size, fixture.deferred.length]).toEqual([0, 0]);
   });
 
   it.each([12_000, 50_000])(
@@ -117,9 +117,9 @@ describe('a large response', () => {
     (valueLength) => {
       const result = createStore(100, valueLength).list('/1', { recursive: true, sorted: false });
       if (!('listing' in result)) throw new Error('there is nothing to list');
-      const text = new ListingText(result.listing, 0);
+      const text = new ListingRenderer(result.listing, 0);
       const chunks: string[] = [];
-      while (!text.isOver) chunks.push(text.next(120_000));
+      while (!text.isDone) chunks.push(text.next(120_000));
 
       expect(Math.max(...chunks.map(({ length }) => length))).toBeLessThanOrEqual(120_000);
       expect(JSON.parse(chunks.join(''))).toMatchObject({ node: { nodes: { length: 10 } } });
@@ -128,16 +128,16 @@ describe('a large response', () => {
 
   it('is interleaved with other responses', async () => {
     const fixture = new Fixture();
-    const readers = [fixture.begin(), fixture.begin()];
-    await Promise.all(readers.map((reader) => reader.take()));
+    const readers = [fixture.start(), fixture.start()];
+    await Promise.all(readers.map((reader) => reader.consume()));
     const lengthsBefore = readers.map((reader) => reader.text.length);
 
-    fixture.turn();
+    fixture.runIteration();
     expect(readers.map((reader, i) => reader.text.length > (lengthsBefore[i] ?? 0))).toEqual([
       true,
       false,
     ]);
-    fixture.turn();
+    fixture.runIteration();
     expect(readers.map((reader, i) => reader.text.length > (lengthsBefore[i] ?? 0))).toEqual([
       true,
       true,
@@ -146,22 +146,22 @@ describe('a large response', () => {
 
   it('is rejected at the limit of 64, unless another client has stalled for ten seconds', async () => {
     const fixture = new Fixture();
-    const [first] = Array.from({ length: 64 }, () => fixture.begin());
+    const [first] = Array.from({ length: 64 }, () => fixture.start());
 
-    expect(fixture.hold()).toBeUndefined();
+    expect(fixture.open()).toBeUndefined();
     await fixture.clock.advance(10_001);
-    expect(fixture.hold()).toBeDefined();
-    expect([first?.stream.destroyed, fixture.answers.size]).toEqual([true, 64]);
+    expect(fixture.open()).toBeDefined();
+    expect([first?.stream.destroyed, fixture.responses.size]).toEqual([true, 64]);
   });
 
   it('is released when its client disconnects', async () => {
     const fixture = new Fixture();
-    const reader = fixture.begin();
+    const reader = fixture.start();
 
     reader.stream.destroy();
-    await reader.take();
+    await reader.consume();
 
-    expect(fixture.answers.size).toBe(0);
+    expect(fixture.responses.size).toBe(0);
   });
 });
 
@@ -169,7 +169,7 @@ describe('a large listing', () => {
   it.each(['', 'sorted=true&'])(
     'arrives complete and chunked on both request paths (%s)',
     async (query) => {
-      await using server = await serve({ store: createStore(500) });
+      await using server = await serveBackend({ store: createStore(500) });
       const path = `/v2/keys?${query}recursive=true`;
 
       const fast = await get(server.url, path);
@@ -194,7 +194,7 @@ describe('a large listing', () => {
   );
 
   it.each([10, 500])('has no Content-Length for HEAD, as in etcd (%i keys)', async (keyCount) => {
-    await using server = await serve({ store: createStore(keyCount) });
+    await using server = await serveBackend({ store: createStore(keyCount) });
 
     const { status, headers, body } = await exchange(server.url, {
       method: 'HEAD',

@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { exchange, get, membersOf } from '../../support/exchange.js';
-import type { Answer, ListedMember } from '../../support/exchange.js';
+import { exchange, get, listMembers } from '../../support/exchange.js';
+import type { RawResponse, ListedMember } from '../../support/exchange.js';
 import { sharedMember, startSingleMember } from '../../support/member.js';
 
 // The strict check keeps these tests from costing the single-member cluster its quorum.
 const member = sharedMember(['--strict-reconfig-check']);
 
-function send(method: string, path: string, body: string | Buffer): Promise<Answer> {
+function send(method: string, path: string, body: string | Buffer): Promise<RawResponse> {
   const headers = { 'Content-Type': 'application/json' };
   return exchange(member.url, { method, path, headers, body });
 }
@@ -33,7 +33,7 @@ describe('the members API', () => {
     const body = '{"peerURLs":["http://127.0.0.1:2382","http://127.0.0.1:2381"]}';
 
     const response = await send('PUT', path, body);
-    const updated = await membersOf(member.url);
+    const updated = await listMembers(member.url);
     await send('PUT', path, '{"peerURLs":["http://127.0.0.1:2380"]}');
 
     expect([response.status, response.body]).toEqual([204, '']);
@@ -49,7 +49,7 @@ describe('the members API', () => {
     expect(tooLarge.status).toBe(413);
     expect(tooLarge.body).toBe('{"message":"the body is larger than 1048576 bytes"}');
     expect(largest.status).toBe(400);
-    expect(await membersOf(member.url)).toHaveLength(1);
+    expect(await listMembers(member.url)).toHaveLength(1);
   });
 
   it.each([
@@ -67,7 +67,7 @@ describe('the members API', () => {
 
     expect(response.status).toBe(400);
     expect((JSON.parse(response.body) as { message: string }).message).toMatch(messagePattern);
-    expect(await membersOf(member.url)).toHaveLength(1);
+    expect(await listMembers(member.url)).toHaveLength(1);
   });
 
   it("rejects another member's peer URLs with 409", async () => {
@@ -87,7 +87,7 @@ describe('the members API', () => {
 
     expect(response.status).toBe(500);
     expect(response.body).toContain('not enough started members');
-    expect(await membersOf(member.url)).toHaveLength(1);
+    expect(await listMembers(member.url)).toHaveLength(1);
   });
 });
 

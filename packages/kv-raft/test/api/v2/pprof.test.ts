@@ -4,14 +4,14 @@ import { request } from 'node:http';
 import { describe, expect, it } from 'vitest';
 import { poll, systemClock } from '@corral/kit';
 import { encodeUser } from '../../../src/auth/auth-data.js';
-import { authBackend, setFile } from '../../support/auth-backend.js';
+import { createAuthBackend, setKeyCommand } from '../../support/auth-backend.js';
 import { exchange, get } from '../../support/exchange.js';
 import { FakeHasher, fakeHash } from '../../support/fake-hasher.js';
-import { serve } from '../../support/served-backend.js';
+import { serveBackend } from '../../support/served-backend.js';
 
 const profiling = { profiling: true };
-const startServer = (options: { readonly profiling?: boolean }): ReturnType<typeof serve> =>
-  serve({}, undefined, undefined, options);
+const startServer = (options: { readonly profiling?: boolean }): ReturnType<typeof serveBackend> =>
+  serveBackend({}, undefined, undefined, options);
 
 describe('/debug/pprof', () => {
   it.each(['', 'profile?seconds=1', 'heap', 'cmdline'])(
@@ -64,12 +64,12 @@ describe('/debug/pprof', () => {
   });
 
   describe('with authentication', () => {
-    const startServerWithAuth = (): ReturnType<typeof serve> => {
-      const backend = authBackend();
+    const startServerWithAuth = (): ReturnType<typeof serveBackend> => {
+      const backend = createAuthBackend();
       const root = { user: 'root', password: fakeHash('r'), roles: null };
-      backend.apply(setFile('/2/users/root', encodeUser(root)));
-      backend.apply(setFile('/2/enabled', 'true'));
-      return serve(backend, undefined, new FakeHasher(), profiling);
+      backend.apply(setKeyCommand('/2/users/root', encodeUser(root)));
+      backend.apply(setKeyCommand('/2/enabled', 'true'));
+      return serveBackend(backend, undefined, new FakeHasher(), profiling);
     };
 
     it.each(['', 'profile?seconds=1', 'heap', 'cmdline'])(

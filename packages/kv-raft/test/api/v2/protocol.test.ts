@@ -2,7 +2,7 @@
 import { connect } from 'node:net';
 import { once } from 'node:events';
 import { describe, expect, it } from 'vitest';
-import { exchange, formType, get, parsed } from '../../support/exchange.js';
+import { exchange, formType, get, parseV2Response } from '../../support/exchange.js';
 import { sharedMember, startSingleMember } from '../../support/member.js';
 
 const member = sharedMember(['--cors', 'http://good.example,http://also.example']);
@@ -118,7 +118,7 @@ describe('the HTTP server', () => {
       path: `${member.url}/v2/keys/nothing-here`,
     });
 
-    expect([response.status, parsed(response).cause]).toEqual([404, '/nothing-here']);
+    expect([response.status, parseV2Response(response).cause]).toEqual([404, '/nothing-here']);
   });
 
   it('sends "100 Continue" to a client that expects it', async () => {

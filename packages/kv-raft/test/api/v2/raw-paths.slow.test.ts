@@ -4,12 +4,12 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import { makeAuthority, opensslFound } from '@corral/kit/testing';
+import { createTestAuthority, hasOpenssl } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
-import { get, parsed } from '../../support/exchange.js';
+import { get, parseV2Response } from '../../support/exchange.js';
 import { startSingleMember, temporaryDirectory } from '../../support/member.js';
 import type { TestMember } from '../../support/member.js';
-import { etcdFound, startEtcd } from '../../support/programs.js';
+import { hasEtcd, startEtcd } from '../../support/programs.js';
 
 type RawResponse = { readonly status: number; readonly body: string };
 
@@ -17,16 +17,19 @@ type Transport = {
   readonly scheme: 'http' | 'https';
   readonly headers: string;
   /** The number of requests to send first on the same connection. */
-  readonly earlier: number;
+  readonly priorRequests: number;
 };
 
 const cookie = 'Cookie: a=b\r\n';
 const transports: readonly (readonly [string, Transport])[] = [
-  ['the fast path', { scheme: 'http', headers: '', earlier: 0 }],
-  ["Node's server", { scheme: 'http', headers: cookie, earlier: 0 }],
-  ["a connection that Node's server already owns", { scheme: 'http', headers: cookie, earlier: 2 }],
-  ['the fast path over TLS', { scheme: 'https', headers: '', earlier: 0 }],
-  ["Node's server over TLS", { scheme: 'https', headers: cookie, earlier: 2 }],
+  ['the fast path', { scheme: 'http', headers: '', priorRequests: 0 }],
+  ["Node's server", { scheme: 'http', headers: cookie, priorRequests: 0 }],
+  [
+    "a connection that Node's server already owns",
+    { scheme: 'http', headers: cookie, priorRequests: 2 },
+  ],
+  ['the fast path over TLS', { scheme: 'https', headers: '', priorRequests: 0 }],
+  ["Node's server over TLS", { scheme: 'https', headers: cookie, priorRequests: 2 }],
 ];
 
 /** Sends one request whose target is written byte for byte. */
@@ -48,7 +51,7 @@ async function sendRaw(
     socket.write(Buffer.concat(parts.map((part) => Buffer.from(part))));
   };
   try {
-    for (let i = 0; i < transport.earlier; i += 1) {
+    for (let i = 0; i < transport.priorRequests; i += 1) {
       send('GET', Buffer.from('/v2/keys/?x=1'), '');
       await readResponse(socket);
     }
@@ -76,7 +79,7 @@ async function startDualListener(): Promise<
   TestMember & { readonly urlOf: (transport: Transport) => string }
 > {
   await using directory = await temporaryDirectory();
-  const { cert, key } = makeAuthority(directory.path).issue('server');
+  const { cert, key } = createTestAuthority(directory.path).issue('server');
   const member = await startSingleMember([
     '--listen-client-urls',
     'http://127.0.0.1:0,https://127.0.0.1:0',
@@ -96,7 +99,7 @@ const targets: readonly (readonly [string, Buffer])[] = [
   ['in a query', Buffer.from('/v2/keys/q?x=日本&y=\xff')],
 ];
 
-describe.runIf(opensslFound).each(transports)('raw bytes through %s', (_label, transport) => {
+describe.runIf(hasOpenssl).each(transports)('raw bytes through %s', (_label, transport) => {
   it('name the same key as their percent-encoded form, also in listings and watches', async () => {
     await using member = await startDualListener();
     const raw = Buffer.from('/v2/keys/日本');
@@ -109,12 +112,12 @@ describe.runIf(opensslFound).each(transports)('raw bytes through %s', (_label, t
     const listing = await get(member.url, '/v2/keys/');
 
     expect([written.status, rawRead.status]).toEqual([201, 200]);
-    expect(parsed(read).node).toMatchObject({ key: '/日本', value: '1' });
-    expect(parsed(listing).node?.nodes).toMatchObject([{ key: '/日本' }]);
-    expect(parsed(await watchResponse).node?.key).toBe('/日本');
+    expect(parseV2Response(read).node).toMatchObject({ key: '/日本', value: '1' });
+    expect(parseV2Response(listing).node?.nodes).toMatchObject([{ key: '/日本' }]);
+    expect(parseV2Response(await watchResponse).node?.key).toBe('/日本');
   });
 
-  it.skipIf(!etcdFound).each(targets)(
+  it.skipIf(!hasEtcd).each(targets)(
     '%s get the same response as from etcd',
     async (_label, target) => {
       await using member = await startDualListener();

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { exchange, form, get } from '../../support/exchange.js';
+import { exchange, sendForm, get } from '../../support/exchange.js';
 import { sharedMember } from '../../support/member.js';
 
 const member = sharedMember();
@@ -99,7 +99,7 @@ describe('the status endpoints', () => {
   });
 
   it('report disk and process metrics', async () => {
-    await form(member.url, 'PUT', '/v2/keys/synced', 'value=1');
+    await sendForm(member.url, 'PUT', '/v2/keys/synced', 'value=1');
 
     const metrics = await fetchMetrics(member.url);
 
@@ -116,8 +116,8 @@ describe('the status endpoints', () => {
   it('count requests by method and outcome', async () => {
     const before = await fetchMetrics(member.url);
 
-    await form(member.url, 'PUT', '/v2/keys/counted', 'value=1');
-    await form(member.url, 'PUT', '/v2/keys/counted?prevExist=false', 'value=1');
+    await sendForm(member.url, 'PUT', '/v2/keys/counted', 'value=1');
+    await sendForm(member.url, 'PUT', '/v2/keys/counted?prevExist=false', 'value=1');
     await get(member.url, '/v2/keys/counted');
     await get(member.url, '/v2/keys/counted?wait=true&waitIndex=1');
     const after = await fetchMetrics(member.url);
@@ -126,20 +126,20 @@ describe('the status endpoints', () => {
     expect({
       received: increase('etcd_http_received_total{method="PUT"}'),
       failed: increase('etcd_http_failed_total{method="PUT",code="412"}'),
-      lasted: increase('etcd_http_successful_duration_second_count{method="PUT"}'),
-      bounded: increase('etcd_http_successful_duration_second_bucket{method="PUT",le="+Inf"}'),
+      timed: increase('etcd_http_successful_duration_second_count{method="PUT"}'),
+      inLastBucket: increase('etcd_http_successful_duration_second_bucket{method="PUT",le="+Inf"}'),
       sets: increase('etcd_store_writes_total{action="set"}'),
-      lostCreates: increase('etcd_store_writes_failed_total{action="create"}'),
+      failedCreates: increase('etcd_store_writes_failed_total{action="create"}'),
       watches: increase('etcd_store_watch_requests_total'),
       // The GETs of the key and of /metrics count, but the watch does not.
       gets: increase('etcd_http_successful_duration_second_count{method="GET"}'),
     }).toEqual({
       received: 2,
       failed: 1,
-      lasted: 1,
-      bounded: 1,
+      timed: 1,
+      inLastBucket: 1,
       sets: 1,
-      lostCreates: 1,
+      failedCreates: 1,
       watches: 1,
       gets: 2,
     });
@@ -155,7 +155,7 @@ describe('the status endpoints', () => {
     const responses = [await put('{"Level":"debug"}'), await put('{"level":"Warning"}')];
 
     expect(responses.map((response) => response.status)).toEqual([204, 204]);
-    expect(member.levels).toEqual(['debug', 'warn']);
+    expect(member.logLevels).toEqual(['debug', 'warn']);
   });
 });
 

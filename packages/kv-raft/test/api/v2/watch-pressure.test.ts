@@ -2,8 +2,8 @@
 import { connect } from 'node:net';
 import { describe, expect, it } from 'vitest';
 import { Store } from '@corral/store';
-import { finish, get, open, parsed } from '../../support/exchange.js';
-import { serve } from '../../support/served-backend.js';
+import { readResponse, get, open, parseV2Response } from '../../support/exchange.js';
+import { serveBackend } from '../../support/served-backend.js';
 
 function createStore(changeCount: number): Store {
   const store = new Store({ namespaces: ['/0', '/1'] });
@@ -60,7 +60,7 @@ async function watchChunks(
 describe('a watch', () => {
   it('sends the events of one event-loop iteration in one chunk, in order', async () => {
     const store = createStore(0);
-    await using server = await serve({ store });
+    await using server = await serveBackend({ store });
     const changes = Array.from({ length: 300 }, (_unused, i) => i + 1);
 
     const chunks = await watchChunks(
@@ -78,7 +78,7 @@ describe('a watch', () => {
   it('replays a long history in bounded chunks', async () => {
     const store = new Store({ namespaces: ['/0', '/1'] });
     for (let i = 1; i <= 900; i += 1) setValue(store, i, 'v'.repeat(10_000));
-    await using server = await serve({ store });
+    await using server = await serveBackend({ store });
 
     const chunks = await watchChunks(
       server.url,
@@ -93,18 +93,18 @@ describe('a watch', () => {
   });
 
   it('delivers a past event even if the server stops at the same moment', async () => {
-    await using server = await serve({ store: createStore(3) }, (app) => app.endWatches());
+    await using server = await serveBackend({ store: createStore(3) }, (app) => app.endWatches());
 
     const response = await get(server.url, '/v2/keys/a?wait=true&waitIndex=2');
 
-    expect(parsed(response).node?.value).toBe('2');
+    expect(parseV2Response(response).node?.value).toBe('2');
   });
 
   it.each(['', '&stream=true'])(
     'ends with an empty body when a snapshot skipped events%s',
     async (stream) => {
       const store = createStore(3);
-      await using server = await serve({ store });
+      await using server = await serveBackend({ store });
       const response = await open(server.url, {
         method: 'GET',
         path: `/v2/keys/a?wait=true&waitIndex=4${stream}`,
@@ -112,9 +112,9 @@ describe('a watch', () => {
 
       store.restore(takeSnapshot(createStore(1_500)));
 
-      expect((await finish(response)).body).toBe('');
+      expect((await readResponse(response)).body).toBe('');
       const retry = await get(server.url, '/v2/keys/a?wait=true&waitIndex=4');
-      expect(parsed(retry).errorCode).toBe(401);
+      expect(parseV2Response(retry).errorCode).toBe(401);
     },
   );
 });

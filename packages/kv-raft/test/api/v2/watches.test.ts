@@ -1,8 +1,15 @@
 import { describe, expect, it } from 'vitest';
 import type { IncomingMessage } from 'node:http';
 import { poll, systemClock } from '@corral/kit';
-import { exchange, finish, form, get, open, parsed } from '../../support/exchange.js';
-import type { V2Answer } from '../../support/exchange.js';
+import {
+  exchange,
+  readResponse,
+  sendForm,
+  get,
+  open,
+  parseV2Response,
+} from '../../support/exchange.js';
+import type { V2Response } from '../../support/exchange.js';
 import { sharedMember, startSingleMember } from '../../support/member.js';
 
 const member = sharedMember();
@@ -19,7 +26,7 @@ async function countWatchers(): Promise<number> {
 }
 
 /** Reads and parses `count` lines of a streamed response. */
-async function readEvents(response: IncomingMessage, count: number): Promise<V2Answer[]> {
+async function readEvents(response: IncomingMessage, count: number): Promise<V2Response[]> {
   let text = '';
   for await (const chunk of response) {
     text += (chunk as Buffer).toString('utf8');
@@ -28,53 +35,53 @@ async function readEvents(response: IncomingMessage, count: number): Promise<V2A
   return text
     .split('\n')
     .slice(0, count)
-    .map((line) => JSON.parse(line) as V2Answer);
+    .map((line) => JSON.parse(line) as V2Response);
 }
 
 describe('a watch', () => {
   it('sends its response head at once, and the event when it occurs', async () => {
     const response = await watch('/live?wait=true');
     const indexBefore = response.headers['x-etcd-index'];
-    const put = await form(member.url, 'PUT', '/v2/keys/live', 'value=1');
-    const result = await finish(response);
+    const put = await sendForm(member.url, 'PUT', '/v2/keys/live', 'value=1');
+    const result = await readResponse(response);
 
     expect(response.statusCode).toBe(200);
     expect(response.headers['transfer-encoding']).toBe('chunked');
-    expect(Number(indexBefore)).toBe(parsed(put).node!.modifiedIndex! - 1);
+    expect(Number(indexBefore)).toBe(parseV2Response(put).node!.modifiedIndex! - 1);
     expect(result.body).toBe(put.body);
   });
 
   it('on a directory sees its children, but not siblings or hidden keys', async () => {
     const response = await watch('/dir?wait=true&recursive=true');
-    await form(member.url, 'PUT', '/v2/keys/dirbeside', 'value=1');
-    await form(member.url, 'PUT', '/v2/keys/dir/_hidden', 'value=2');
-    await form(member.url, 'PUT', '/v2/keys/dir/shown', 'value=3');
+    await sendForm(member.url, 'PUT', '/v2/keys/dirbeside', 'value=1');
+    await sendForm(member.url, 'PUT', '/v2/keys/dir/_hidden', 'value=2');
+    await sendForm(member.url, 'PUT', '/v2/keys/dir/shown', 'value=3');
 
-    const event = parsed(await finish(response));
+    const event = parseV2Response(await readResponse(response));
 
     expect(event.node?.key).toBe('/dir/shown');
   });
 
   it('replays history for a past index, and waits for a future one', async () => {
-    const put = await form(member.url, 'PUT', '/v2/keys/past', 'value=1');
-    const index = parsed(put).node!.modifiedIndex!;
+    const put = await sendForm(member.url, 'PUT', '/v2/keys/past', 'value=1');
+    const index = parseV2Response(put).node!.modifiedIndex!;
     const future = await watch(`/past?wait=true&waitIndex=${index + 2}`);
 
     const replayed = await get(member.url, `/v2/keys/past?wait=true&waitIndex=${index}`);
-    await form(member.url, 'PUT', '/v2/keys/past', 'value=2');
-    await form(member.url, 'PUT', '/v2/keys/past', 'value=3');
+    await sendForm(member.url, 'PUT', '/v2/keys/past', 'value=2');
+    await sendForm(member.url, 'PUT', '/v2/keys/past', 'value=3');
 
-    expect(parsed(replayed).node?.value).toBe('1');
-    expect(parsed(await finish(future)).node?.value).toBe('3');
+    expect(parseV2Response(replayed).node?.value).toBe('1');
+    expect(parseV2Response(await readResponse(future)).node?.value).toBe('3');
   });
 
   it('in stream mode replays past events and continues without a gap', async () => {
-    const first = await form(member.url, 'PUT', '/v2/keys/stream', 'value=1');
-    await form(member.url, 'PUT', '/v2/keys/stream', 'value=2');
-    const index = parsed(first).node!.modifiedIndex!;
+    const first = await sendForm(member.url, 'PUT', '/v2/keys/stream', 'value=1');
+    await sendForm(member.url, 'PUT', '/v2/keys/stream', 'value=2');
+    const index = parseV2Response(first).node!.modifiedIndex!;
 
     const response = await watch(`/stream?wait=true&stream=true&waitIndex=${index}`);
-    await form(member.url, 'PUT', '/v2/keys/stream', 'value=3');
+    await sendForm(member.url, 'PUT', '/v2/keys/stream', 'value=3');
     const events = await readEvents(response, 3);
     response.destroy();
 
@@ -82,10 +89,10 @@ describe('a watch', () => {
   });
 
   it('reports an expiry, with the old value in prevNode', async () => {
-    await form(member.url, 'PUT', '/v2/keys/expiring?ttl=1', 'value=1');
+    await sendForm(member.url, 'PUT', '/v2/keys/expiring?ttl=1', 'value=1');
     const response = await watch('/expiring?wait=true');
 
-    const event = parsed(await finish(response));
+    const event = parseV2Response(await readResponse(response));
 
     expect(event.action).toBe('expire');
     expect(event.node?.value).toBeUndefined();
@@ -93,18 +100,18 @@ describe('a watch', () => {
   });
 
   it('fails with error 401 if its index has left the history', async () => {
-    const put = await form(member.url, 'PUT', '/v2/keys/old', 'value=0');
-    const index = parsed(put).node!.modifiedIndex!;
+    const put = await sendForm(member.url, 'PUT', '/v2/keys/old', 'value=0');
+    const index = parseV2Response(put).node!.modifiedIndex!;
     for (let i = 0; i < 1_050; i += 50) {
       const puts = Array.from({ length: 50 }, (_unused, j) =>
-        form(member.url, 'PUT', '/v2/keys/noise', `value=${i + j}`),
+        sendForm(member.url, 'PUT', '/v2/keys/noise', `value=${i + j}`),
       );
       await Promise.all(puts);
     }
 
     const result = await get(member.url, `/v2/keys/old?wait=true&waitIndex=${index}`);
 
-    const { errorCode, cause, index: currentIndex } = parsed(result);
+    const { errorCode, cause, index: currentIndex } = parseV2Response(result);
     expect(result.status).toBe(400);
     expect(errorCode).toBe(401);
     expect(cause).toBe(`the requested history has been cleared [${currentIndex! - 999}/${index}]`);
@@ -112,18 +119,18 @@ describe('a watch', () => {
 
   it('reaches further back with -watch-history', async () => {
     await using longHistoryMember = await startSingleMember(['-watch-history=3000']);
-    const put = await form(longHistoryMember.url, 'PUT', '/v2/keys/quiet', 'value=0');
-    const index = parsed(put).node!.modifiedIndex!;
+    const put = await sendForm(longHistoryMember.url, 'PUT', '/v2/keys/quiet', 'value=0');
+    const index = parseV2Response(put).node!.modifiedIndex!;
     for (let i = 0; i < 1_050; i += 50) {
       const puts = Array.from({ length: 50 }, () =>
-        form(longHistoryMember.url, 'PUT', '/v2/keys/noise', 'value=1'),
+        sendForm(longHistoryMember.url, 'PUT', '/v2/keys/noise', 'value=1'),
       );
       await Promise.all(puts);
     }
 
     const result = await get(longHistoryMember.url, `/v2/keys/quiet?wait=true&waitIndex=${index}`);
 
-    expect([result.status, parsed(result).node?.key]).toEqual([200, '/quiet']);
+    expect([result.status, parseV2Response(result).node?.key]).toEqual([200, '/quiet']);
   });
 
   it.each([
@@ -164,7 +171,7 @@ describe('a watch', () => {
 
     await poll(
       async () => {
-        await form(member.url, 'PUT', '/v2/keys/slow', `value=${value}`);
+        await sendForm(member.url, 'PUT', '/v2/keys/slow', `value=${value}`);
         return (await countWatchers()) < before ? true : undefined;
       },
       { what: 'the slow watch to be closed', timeoutMs: 18_000, clock: systemClock },
@@ -187,7 +194,7 @@ describe('open watches', () => {
 
     await stoppingMember[Symbol.asyncDispose]();
 
-    expect((await finish(response)).body).toBe('');
+    expect((await readResponse(response)).body).toBe('');
   });
 
   it('all get the same event, even if there are hundreds', async () => {
@@ -196,9 +203,9 @@ describe('open watches', () => {
     );
 
     await exchange(member.url, { method: 'PUT', path: '/v2/keys/fan/out?value=1' });
-    const responses = await Promise.all(openWatches.map(finish));
+    const responses = await Promise.all(openWatches.map(readResponse));
 
     expect(new Set(responses.map((result) => result.body)).size).toBe(1);
-    expect(parsed(responses[0]!).node?.key).toBe('/fan/out');
+    expect(parseV2Response(responses[0]!).node?.key).toBe('/fan/out');
   });
 });

@@ -4,17 +4,17 @@ import { compactionRequest, putRequest } from '@corral/etcd3';
 import { seededPrng } from '@corral/kit';
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import { expect, it, onTestFinished } from 'vitest';
-import { AutoCompactor, historyOf } from '../../../src/api/v3/auto-compaction.js';
+import { AutoCompactor, memberHistory } from '../../../src/api/v3/auto-compaction.js';
 import type { AutoCompaction } from '../../../src/config/limits.js';
 import { commandType } from '../../../src/api/v3/machine/commands.js';
-import { refusal } from '../../../src/api/v3/calls/refusals.js';
+import { etcdError } from '../../../src/api/v3/calls/refusals.js';
 import { prepareV3 } from '../../../src/api/v3/v3-api.js';
 import { V3Machine } from '../../../src/api/v3/machine/v3-machine.js';
 import { V3Member } from '../../../src/api/v3/calls/v3-member.js';
 import { readV3Settings } from '../../../src/config/v3-settings.js';
 import { FakeHasher } from '../../support/fake-hasher.js';
 import { idleBackend } from '../../support/served-backend.js';
-import { cluster } from '../../support/test-cluster.js';
+import { startCluster } from '../../support/test-cluster.js';
 
 const minuteMs = 60_000;
 
@@ -23,7 +23,7 @@ class FakeHistory {
   readonly clock = new ManualClock();
   readonly log = new RecordingLog();
   readonly compacted: (readonly [minute: number, revision: number])[] = [];
-  isLed = true;
+  isLeader = true;
   failure: Error | undefined;
 
   constructor(config: AutoCompaction) {
@@ -40,7 +40,7 @@ class FakeHistory {
     return this.failure === undefined ? Promise.resolve() : Promise.reject(this.failure);
   }
 
-  async pass(minutes: number): Promise<this> {
+  async advanceMinutes(minutes: number): Promise<this> {
     for (let i = 0; i < minutes; i += 1) {
       await this.clock.advance(minuteMs);
       await turn();
@@ -52,7 +52,7 @@ class FakeHistory {
 it('compacts hourly with a two-hour retention, starting after two hours', async () => {
   const history = new FakeHistory({ mode: 'periodic', periodMs: 120 * minuteMs });
 
-  await history.pass(250);
+  await history.advanceMinutes(250);
 
   // The revision is sampled every six minutes, and the oldest of 21 samples is compacted.
   expect(history.compacted).toEqual([
@@ -65,7 +65,7 @@ it('compacts hourly with a two-hour retention, starting after two hours', async 
 it('compacts every ten minutes with a ten-minute retention', async () => {
   const history = new FakeHistory({ mode: 'periodic', periodMs: 10 * minuteMs });
 
-  await history.pass(30);
+  await history.advanceMinutes(30);
 
   expect(history.compacted).toEqual([
     [10, 1],
@@ -76,11 +76,11 @@ it('compacts every ten minutes with a ten-minute retention', async () => {
 
 it('retries a failed compaction after a tenth of the period', async () => {
   const history = new FakeHistory({ mode: 'periodic', periodMs: 10 * minuteMs });
-  history.failure = refusal('timedOut');
-  await history.pass(11);
-  history.failure = refusal('compacted');
+  history.failure = etcdError('timedOut');
+  await history.advanceMinutes(11);
+  history.failure = etcdError('compacted');
 
-  await history.pass(10);
+  await history.advanceMinutes(10);
 
   expect(history.compacted.map(([minute]) => minute)).toEqual([10, 11, 12]);
   expect(history.log.lines.filter(({ level }) => level === 'warn')).toHaveLength(2);
@@ -88,11 +88,11 @@ it('retries a failed compaction after a tenth of the period', async () => {
 
 it('compacts only as the leader, using the revisions that it sampled as a follower', async () => {
   const history = new FakeHistory({ mode: 'periodic', periodMs: 10 * minuteMs });
-  history.isLed = false;
-  await history.pass(35);
-  history.isLed = true;
+  history.isLeader = false;
+  await history.advanceMinutes(35);
+  history.isLeader = true;
 
-  await history.pass(1);
+  await history.advanceMinutes(1);
 
   expect(history.compacted).toEqual([[36, 26]]);
 });
@@ -100,7 +100,7 @@ it('compacts only as the leader, using the revisions that it sampled as a follow
 it('retains a fixed number of revisions, checking every five minutes', async () => {
   const history = new FakeHistory({ mode: 'revision', revisions: 8 });
 
-  await history.pass(16);
+  await history.advanceMinutes(16);
 
   expect(history.compacted).toEqual([
     [10, 3],
@@ -140,7 +140,7 @@ it('starts sampling revisions only after the log has been replayed', async () =>
 
 it('compacts through the log, so that all members compact to the same revision', async () => {
   const machines = new Map<string, V3Machine>();
-  const testCluster = cluster(['a1', 'b2', 'c3'], {
+  const testCluster = startCluster(['a1', 'b2', 'c3'], {
     makeV3: (id, clock) => {
       const defer = (run: () => void): void => void setImmediate(run);
       const machine = new V3Machine({ clock, defer });
@@ -150,16 +150,16 @@ it('compacts through the log, so that all members compact to the same revision',
   });
   const leader = await testCluster.leader();
   const member = new V3Member(leader.server.backend, machines.get(leader.id)!, testCluster.clock);
-  const history = historyOf(member);
+  const history = memberHistory(member);
   const put = putRequest.encode({ key: 'a', value: '1' });
   for (let i = 0; i < 3; i += 1) {
-    await testCluster.outcome(member.propose(commandType.put, put));
+    await testCluster.waitFor(member.propose(commandType.put, put));
   }
 
-  await testCluster.outcome(history.compact(history.revision - 1));
+  await testCluster.waitFor(history.compact(history.revision - 1));
   await testCluster.until('compacted members', () =>
     [...machines.values()].every(({ store }) => store.compactRevision === 3) ? true : undefined,
   );
 
-  expect([history.revision, history.isLed]).toEqual([4, true]);
+  expect([history.revision, history.isLeader]).toEqual([4, true]);
 });

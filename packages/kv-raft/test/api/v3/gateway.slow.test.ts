@@ -8,8 +8,8 @@ import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { Admission } from '../../../src/api/v3/calls/admission.js';
 import type { Calls } from '../../../src/api/v3/calls/calls.js';
-import { makeGateway } from '../../../src/api/v3/gateway.js';
-import { JsonBodies } from '../../../src/api/v3/json-bodies.js';
+import { createGateway } from '../../../src/api/v3/gateway.js';
+import { JsonBodyWriter } from '../../../src/api/v3/json-bodies.js';
 import { Scheduler } from '../../../src/api/v3/machine/scheduler.js';
 import { exchange, open } from '../../support/exchange.js';
 import { sharedMember } from '../../support/member.js';
@@ -21,7 +21,7 @@ const largeLimitMember = sharedMember(['--enable-v3', '--max-request-bytes', '10
 describe('the JSON gateway', () => {
   it('reports the first failure of a stream and ignores everything after it', async () => {
     const leaseKeepAlive: Calls['streams']['leaseKeepAlive'] = (client) => ({
-      take({ id }) {
+      receive({ id }) {
         if (id === 1n) client.send({ id });
         client.fail(new GrpcError(14, 'first'));
         client.fail(new GrpcError(14, 'second'));
@@ -29,11 +29,11 @@ describe('the JSON gateway', () => {
         client.end();
       },
     });
-    const bodies = new JsonBodies(new Scheduler(setImmediate, () => undefined));
+    const bodies = new JsonBodyWriter(new Scheduler(setImmediate, () => undefined));
     const calls = { unary: {}, streams: { leaseKeepAlive } } as Calls;
-    const callers = { tokenOnItsWay: () => undefined };
+    const callers = { waitForToken: () => undefined };
     const admission = new Admission({ backend: idleBackend, callers }, new ManualClock(), 1_000);
-    const gateway = makeGateway({ calls, admission }, bodies, () => undefined, 1_000);
+    const gateway = createGateway({ calls, admission }, bodies, () => undefined, 1_000);
     const server = createServer((request, response) => {
       void gateway(request, response, request.url ?? '');
     }).listen(0, '127.0.0.1');

@@ -3,7 +3,7 @@ import { Client, credentials } from '@grpc/grpc-js';
 import type { ServiceError } from '@grpc/grpc-js';
 import { expect, it } from 'vitest';
 import { sharedMember } from '../../support/member.js';
-import { etcdFound, startEtcd } from '../../support/programs.js';
+import { hasEtcd, startEtcd } from '../../support/programs.js';
 
 const member = sharedMember(['--enable-v3']);
 const service = '/grpc.health.v1.Health';
@@ -63,7 +63,7 @@ it('lists only the server itself', async () => {
   expect(list?.toString('hex')).toBe('0a0412020801');
 });
 
-it.runIf(etcdFound)('responds to health checks like etcd', async () => {
+it.runIf(hasEtcd)('responds to health checks like etcd', async () => {
   await using etcd = await startEtcd();
 
   expect(await probeHealth(member.url)).toEqual(await probeHealth(etcd.url));

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { form, get, parsed } from '../../support/exchange.js';
+import { sendForm, get, parseV2Response } from '../../support/exchange.js';
 import { sharedMember } from '../../support/member.js';
 import { V3Client } from '../../support/v3-client.js';
 
@@ -103,10 +103,10 @@ describe('the KV service', () => {
   });
 
   it('keeps v3 keys separate from v2 keys', async () => {
-    await form(member.url, 'PUT', '/v2/keys/both', 'value=2');
+    await sendForm(member.url, 'PUT', '/v2/keys/both', 'value=2');
     const { revision } = (await client.call('put', { key: '/both', value: '3' })).header!;
 
-    const v2Response = parsed(await get(member.url, '/v2/keys/both'));
+    const v2Response = parseV2Response(await get(member.url, '/v2/keys/both'));
 
     expect(v2Response).toMatchObject({ node: { value: '2' } });
     expect((await client.call('range', { key: '/both' })).kvs[0]?.modRevision).toBe(revision);

@@ -3,25 +3,25 @@ import { seededPrng } from '@corral/kit';
 import { onTestFinished, describe, expect, it } from 'vitest';
 import { commandType, encodeNumbers } from '../../../src/api/v3/machine/commands.js';
 import { leaseCalls } from '../../../src/api/v3/calls/lease-calls.js';
-import { LeaseKeeper } from '../../../src/api/v3/calls/lease-keeper.js';
+import { LeaseManager } from '../../../src/api/v3/calls/lease-keeper.js';
 import { V3Machine } from '../../../src/api/v3/machine/v3-machine.js';
 import { V3Member } from '../../../src/api/v3/calls/v3-member.js';
 import type { Failover } from '../../../src/config/failover.js';
 import { putRequest } from '@corral/etcd3';
-import { cluster } from '../../support/test-cluster.js';
+import { startCluster } from '../../support/test-cluster.js';
 import type { TestCluster } from '../../support/test-cluster.js';
-import { anyone } from '../../support/anyone.js';
+import { anonymousCaller } from '../../support/anyone.js';
 
 const electionMs = 1_000;
 
 class LeaseCluster {
   readonly machines = new Map<string, V3Machine>();
   readonly members = new Map<string, V3Member>();
-  readonly keepers = new Map<string, LeaseKeeper>();
+  readonly leaseManagers = new Map<string, LeaseManager>();
   readonly cluster: TestCluster;
 
   constructor(failover: Failover = 'quick') {
-    this.cluster = cluster(['a1', 'b2', 'c3'], {
+    this.cluster = startCluster(['a1', 'b2', 'c3'], {
       failover,
       makeV3: (id, clock) => {
         const defer = (run: () => void): void => void setImmediate(run);
@@ -32,10 +32,10 @@ class LeaseCluster {
     });
     for (const [id, { server }] of this.cluster.members) {
       const member = new V3Member(server.backend, this.machines.get(id)!, this.cluster.clock);
-      const leaseManager = new LeaseKeeper(member, this.cluster.clock, electionMs);
+      const leaseManager = new LeaseManager(member, this.cluster.clock, electionMs);
       onTestFinished(() => leaseManager.close());
       this.members.set(id, member);
-      this.keepers.set(id, leaseManager);
+      this.leaseManagers.set(id, leaseManager);
     }
   }
 
@@ -43,11 +43,11 @@ class LeaseCluster {
   async grant(memberId: string, id: bigint, ttl: number): Promise<number> {
     const member = this.members.get(memberId)!;
     const calls = leaseCalls(member, { prng: seededPrng(1), ttlMin: 2 });
-    const granted = await this.cluster.outcome(
-      calls.leaseGrant({ id, ttl }, Buffer.alloc(0), anyone),
+    const granted = await this.cluster.waitFor(
+      calls.leaseGrant({ id, ttl }, Buffer.alloc(0), anonymousCaller),
     );
     const put = putRequest.encode({ key: String(id), lease: id });
-    await this.cluster.outcome(member.write(commandType.put, put, anyone));
+    await this.cluster.waitFor(member.write(commandType.put, put, anonymousCaller));
     return granted.ttl;
   }
 
@@ -60,7 +60,7 @@ class LeaseCluster {
   }
 
   /** Advances the clock in small steps, so that the members' timers fire in order. */
-  async pass(elapsedMs: number): Promise<void> {
+  async advance(elapsedMs: number): Promise<void> {
     const end = this.cluster.clock.now() + elapsedMs;
     await this.cluster.until('the clock to advance', () =>
       this.cluster.clock.now() >= end ? true : undefined,
@@ -89,9 +89,9 @@ describe('a lease', () => {
 
     expect(await fixture.grant(leader.id, 5n, 1)).toBe(2);
     await fixture.grant(leader.id, 6n, 60);
-    await fixture.pass(1_500);
+    await fixture.advance(1_500);
     const keysBeforeExpiry = fixture.keys('b2');
-    await fixture.pass(2_500);
+    await fixture.advance(2_500);
 
     expect(keysBeforeExpiry).toEqual(['5', '6']);
     for (const id of ['a1', 'b2', 'c3']) expect(fixture.keys(id)).toEqual(['6']);
@@ -105,14 +105,14 @@ describe('a lease', () => {
       await fixture.grant(follower.id, 5n, 3);
 
       for (let i = 0; i < 4; i += 1) {
-        await fixture.pass(2_000);
-        const renewal = fixture.keepers.get(follower.id)!.renew(5n);
-        expect(await fixture.cluster.outcome(renewal)).toBe(3);
+        await fixture.advance(2_000);
+        const renewal = fixture.leaseManagers.get(follower.id)!.renew(5n);
+        expect(await fixture.cluster.waitFor(renewal)).toBe(3);
       }
 
       expect(fixture.keys(follower.id)).toEqual(['5']);
-      const unknownRenewal = fixture.keepers.get(follower.id)!.renew(7n);
-      expect(await fixture.cluster.outcome(unknownRenewal)).toBe(0);
+      const unknownRenewal = fixture.leaseManagers.get(follower.id)!.renew(7n);
+      expect(await fixture.cluster.waitFor(unknownRenewal)).toBe(0);
     },
   );
 
@@ -120,13 +120,13 @@ describe('a lease', () => {
     const fixture = new LeaseCluster();
     const oldLeader = await fixture.cluster.leader();
     await fixture.grant(oldLeader.id, 5n, 8);
-    await fixture.pass(4_000);
+    await fixture.advance(4_000);
 
     await fixture.cluster.kill(oldLeader.id);
-    fixture.keepers.get(oldLeader.id)!.close();
+    fixture.leaseManagers.get(oldLeader.id)!.close();
     const newLeader = await fixture.cluster.leader([oldLeader.id]);
     const keysAfterElection = fixture.keys(newLeader.id);
-    await fixture.pass(4_500);
+    await fixture.advance(4_500);
 
     expect(keysAfterElection).toEqual(['5']);
     expect(fixture.keys(newLeader.id)).toEqual([]);
@@ -136,16 +136,16 @@ describe('a lease', () => {
     const fixture = new LeaseCluster('etcd');
     const oldLeader = await fixture.cluster.leader();
     await fixture.grant(oldLeader.id, 5n, 8);
-    await fixture.pass(4_000);
+    await fixture.advance(4_000);
 
     await fixture.cluster.kill(oldLeader.id);
-    fixture.keepers.get(oldLeader.id)!.close();
+    fixture.leaseManagers.get(oldLeader.id)!.close();
     const newLeader = await fixture.cluster.leader([oldLeader.id]);
     const [follower] = [...fixture.cluster.members.keys()].filter((id) => id !== newLeader.id);
-    await fixture.pass(8_500);
+    await fixture.advance(8_500);
     const keysAfterTtl = fixture.keys(newLeader.id);
     const remainingMs = fixture.machines.get(follower!)!.leaseTimes.left(5n);
-    await fixture.pass(2_000);
+    await fixture.advance(2_000);
 
     expect(keysAfterTtl).toEqual(['5']);
     expect(remainingMs).toBeGreaterThan(0);
@@ -159,7 +159,7 @@ describe('a lease', () => {
     await fixture.grant(leader.id, 5n, 60);
     const { term } = member.backend.raft;
     const expire = (proposalTerm: number): Promise<unknown> =>
-      fixture.cluster.outcome(
+      fixture.cluster.waitFor(
         member.propose(commandType.leaseExpire, encodeNumbers([BigInt(proposalTerm), 99n, 5n])),
       );
 
@@ -184,15 +184,15 @@ describe("a lease renewal with etcd's failover", () => {
     await fixture.grant(leader.id, 5n, 60);
     await disruptLeader(fixture, leader.id);
     const startedAt = fixture.cluster.clock.now();
-    const leaseManager = fixture.keepers.get(renewer === 'leader' ? leader.id : follower.id)!;
+    const leaseManager = fixture.leaseManagers.get(renewer === 'leader' ? leader.id : follower.id)!;
     const renewal = leaseManager.renew(5n).catch((error: unknown) => error);
-    return [await fixture.cluster.outcome(renewal), fixture.cluster.clock.now() - startedAt];
+    return [await fixture.cluster.waitFor(renewal), fixture.cluster.clock.now() - startedAt];
   }
 
   it('waits for a new leader after the old one exits, as does a TTL query', async () => {
     let catchingUp: Promise<unknown> | undefined;
     const [ttl, elapsedMs] = await renewAfterLeaderLoss(
-      async ({ cluster, keepers: leaseManagers }, leader) => {
+      async ({ cluster, leaseManagers }, leader) => {
         const [follower] = await cluster.followers();
         await cluster.kill(leader);
         catchingUp = leaseManagers.get(follower.id)!.catchUp();
@@ -209,9 +209,9 @@ describe("a lease renewal with etcd's failover", () => {
   it('is retried when the connection to the leader is lost and restored', async () => {
     const [ttl, elapsedMs] = await renewAfterLeaderLoss(async ({ cluster }, leader) => {
       const [{ server }] = await cluster.followers();
-      cluster.network.drops = ({ kind }) => kind === 'propose';
+      cluster.network.shouldDrop = ({ kind }) => kind === 'propose';
       void cluster.clock.sleep(300).then(() => {
-        cluster.network.drops = () => false;
+        cluster.network.shouldDrop = () => false;
         server.onPeerDown(leader, 'lost');
         server.onPeerUp(leader);
       });
@@ -224,7 +224,7 @@ describe("a lease renewal with etcd's failover", () => {
   it('times out if the leader is unresponsive, even after a new election, as does a TTL query', async () => {
     let catchingUp: Promise<unknown> | undefined;
     const [error, elapsedMs] = await renewAfterLeaderLoss(
-      async ({ cluster, keepers: leaseManagers }, leader) => {
+      async ({ cluster, leaseManagers }, leader) => {
         const [follower] = await cluster.followers();
         cluster.network.isolate(leader);
         catchingUp = leaseManagers

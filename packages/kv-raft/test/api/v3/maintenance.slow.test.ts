@@ -7,7 +7,7 @@ import { DatabaseReader } from '@corral/etcd3';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { alarmAction, alarmKind } from '../../../src/api/v3/machine/alarms.js';
 import { sharedMember, temporaryDirectory } from '../../support/member.js';
-import { cleanEnvironment, etcdctlFound } from '../../support/programs.js';
+import { cleanEnvironment, hasEtcdctl } from '../../support/programs.js';
 import { CallFailure, V3Client } from '../../support/v3-client.js';
 
 const run = promisify(execFile);
@@ -193,7 +193,7 @@ describe('the Maintenance service', () => {
     );
     expect(revisions.slice(-4)).toEqual(['0.0 +old', '1.0 +gone', '2.0 +new', '2.1 -gone']);
     expect(database.leases()).toMatchObject([{ id: 77n, ttl: 500 }]);
-    if (!etcdctlFound) return;
+    if (!hasEtcdctl) return;
     const env = cleanEnvironment({ ETCDCTL_API: '3' });
     const { stdout } = await run('etcdctl', ['snapshot', 'status', path, '-w', 'json'], { env });
     expect(JSON.parse(stdout)).toMatchObject({ revision: revision + 2 });

@@ -3,14 +3,14 @@ import type { LeaderResponse, Sparse } from '@corral/etcd3';
 import { ManualClock } from '@corral/kit/testing';
 import { expect, it, onTestFinished } from 'vitest';
 import { ObserveStream } from '../../../src/api/v3/locks/observe-call.js';
-import type { QueueParts } from '../../../src/api/v3/locks/queue.js';
+import type { QueueDependencies } from '../../../src/api/v3/locks/queue.js';
 import { V3Machine } from '../../../src/api/v3/machine/v3-machine.js';
 import { V3Member } from '../../../src/api/v3/calls/v3-member.js';
 import { Watches } from '../../../src/api/v3/calls/watches.js';
-import { anyone } from '../../support/anyone.js';
-import { snapshotOf } from '../../support/applying.js';
+import { anonymousCaller } from '../../support/anyone.js';
+import { takeSnapshot } from '../../support/applying.js';
 import { idleBackend } from '../../support/served-backend.js';
-import { turns } from '../../support/test-cluster.js';
+import { runEventLoop } from '../../support/test-cluster.js';
 
 it('keeps reporting leaders after installing a snapshot with a compacted history', async () => {
   const clock = new ManualClock();
@@ -30,16 +30,16 @@ it('keeps reporting leaders after installing a snapshot with a compacted history
     end: () => undefined,
     fail: (error: unknown) => expect.fail(String(error)),
   };
-  const dependencies = { member, watches } as QueueParts;
-  const stream = new ObserveStream(dependencies, client, anyone);
-  onTestFinished(() => stream.closed());
+  const dependencies = { member, watches } as QueueDependencies;
+  const stream = new ObserveStream(dependencies, client, anonymousCaller);
+  onTestFinished(() => stream.onClose());
   setLeaderValue(machine, 'one');
-  stream.take({ name: 'e' });
-  await turns(1);
+  stream.receive({ name: 'e' });
+  await runEventLoop(1);
 
   for (const value of ['one', 'two', 'three']) setLeaderValue(leaderMachine, value);
   leaderMachine.store.compact(leaderMachine.store.revision);
-  machine.restore(snapshotOf(leaderMachine));
+  machine.restore(takeSnapshot(leaderMachine));
   setLeaderValue(machine, 'four');
 
   expect(observed).toEqual(['one', 'three', 'four']);

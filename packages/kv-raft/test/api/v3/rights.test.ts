@@ -14,7 +14,7 @@ import { V3Member } from '../../../src/api/v3/calls/v3-member.js';
 import type { Backend } from '../../../src/member/backend.js';
 import { encodeRequest } from '../../../src/disk/request-codec.js';
 import type { V3Command } from '../../../src/disk/request-codec.js';
-import { anyone } from '../../support/anyone.js';
+import { anonymousCaller } from '../../support/anyone.js';
 
 function createMachine(): V3Machine {
   const defer = (run: () => void): void => void setImmediate(run);
@@ -28,7 +28,7 @@ function createMachine(): V3Machine {
 }
 
 /** Creates a lagging member, and a machine that holds the cluster's committed state. */
-function createFixture(): { stale: V3Member; agreed: V3Machine; removed: string[] } {
+function createFixture(): { stale: V3Member; committed: V3Machine; removed: string[] } {
   const committed = createMachine();
   committed.store.put(putRequest.decode(putRequest.encode({ key: 'a', value: '1' })));
   const lagging = createMachine();
@@ -57,10 +57,10 @@ function createFixture(): { stale: V3Member; agreed: V3Machine; removed: string[
     },
   };
   const stale = new V3Member(backend as Backend, lagging, new ManualClock());
-  return { stale, agreed: committed, removed };
+  return { stale, committed, removed };
 }
 
-const ann: Caller = { ...anyone, metadata: { get: () => 't' } };
+const ann: Caller = { ...anonymousCaller, metadata: { get: () => 't' } };
 const activateAlarm = { action: alarmAction.activate, memberId: 1n, alarm: alarmKind.noSpace };
 const compaction = compactionRequest.encode({ revision: 2 });
 
@@ -68,7 +68,7 @@ describe('a user who has lost the root role', () => {
   it.each([true, false])(
     'cannot change anything through a lagging member (auth enabled there: %s)',
     async (isEnabledLocally) => {
-      const { stale, agreed: committed, removed } = createFixture();
+      const { stale, committed, removed } = createFixture();
       // The member may not even know yet that auth is enabled.
       if (isEnabledLocally) stale.machine.auth.enable();
       committed.auth.enable();
@@ -117,7 +117,7 @@ it("checks a queued range's permissions when it starts to run", async () => {
 });
 
 it('lets members compact and raise alarms on their own, without credentials', async () => {
-  const { stale, agreed: committed } = createFixture();
+  const { stale, committed } = createFixture();
   committed.auth.enable();
 
   await stale.propose(commandType.compact, compaction);

@@ -4,15 +4,15 @@ import { connect } from 'node:net';
 import type { Socket } from 'node:net';
 import { freePorts } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
-import { finish, open } from '../../support/exchange.js';
-import { singleMemberWords, start, temporaryDirectory } from '../../support/member.js';
+import { readResponse, open } from '../../support/exchange.js';
+import { singleMemberArgs, startFromArgs, temporaryDirectory } from '../../support/member.js';
 import { CallFailure, V3Client } from '../../support/v3-client.js';
 
 it('can stop after peers connected during its startup', async () => {
   await using directory = await temporaryDirectory();
   const [port = 0] = await freePorts(1);
   const listenArgs = ['--listen-peer-urls', `http://127.0.0.1:${port}`, '--enable-v3'];
-  const args = [...singleMemberWords(directory.path), ...listenArgs];
+  const args = [...singleMemberArgs(directory.path), ...listenArgs];
   const sockets: Socket[] = [];
   let isStarted = false;
   const dial = (): void => {
@@ -23,7 +23,7 @@ it('can stop after peers connected during its startup', async () => {
   };
   dial();
 
-  const member = await start(args);
+  const member = await startFromArgs(args);
   isStarted = true;
   await member.stop({ graceMs: 0 });
 
@@ -33,8 +33,8 @@ it('can stop after peers connected during its startup', async () => {
 
 it('fails keep-alive streams on shutdown instead of waiting for them', async () => {
   await using directory = await temporaryDirectory();
-  const args = [...singleMemberWords(directory.path), '--enable-v3', '--failover=quick'];
-  const member = await start(args);
+  const args = [...singleMemberArgs(directory.path), '--enable-v3', '--failover=quick'];
+  const member = await startFromArgs(args);
   using client = new V3Client(member.clientUrls[0]!);
   const stream = client.open('leaseKeepAlive');
   stream.send({ id: 5n });
@@ -48,8 +48,8 @@ it('fails keep-alive streams on shutdown instead of waiting for them', async () 
 
 it('stops promptly even if clients keep reconnecting', async () => {
   await using directory = await temporaryDirectory();
-  const args = [...singleMemberWords(directory.path), '--enable-v3', '--failover=quick'];
-  const member = await start(args);
+  const args = [...singleMemberArgs(directory.path), '--enable-v3', '--failover=quick'];
+  const member = await startFromArgs(args);
   const [url = ''] = member.clientUrls;
   let isStopped = false;
   const watchRepeatedly = async (): Promise<void> => {
@@ -74,8 +74,8 @@ it('stops promptly even if clients keep reconnecting', async () => {
 
 it("drops open calls without an error after the grace period, with etcd's failover", async () => {
   await using directory = await temporaryDirectory();
-  const args = [...singleMemberWords(directory.path), '--enable-v3', '--failover=etcd'];
-  const member = await start(args);
+  const args = [...singleMemberArgs(directory.path), '--enable-v3', '--failover=etcd'];
+  const member = await startFromArgs(args);
   const [url = ''] = member.clientUrls;
   using client = new V3Client(url);
   const renewals = client.open('leaseKeepAlive');
@@ -86,7 +86,7 @@ it("drops open calls without an error after the grace period, with etcd's failov
   const jsonWatch = await open(url, { method: 'POST', path: '/v3/watch', body });
   await Promise.all([renewals.next(), watch.next(), once(jsonWatch, 'data')]);
 
-  const outcomes = Promise.allSettled([renewals.next(), watch.next(), finish(jsonWatch)]);
+  const outcomes = Promise.allSettled([renewals.next(), watch.next(), readResponse(jsonWatch)]);
   await member.stop({ graceMs: 20 });
 
   // The gRPC streams end with neither a message nor a status.
@@ -100,8 +100,8 @@ it("drops open calls without an error after the grace period, with etcd's failov
 
 it('rejects JSON calls during shutdown with an error that shows they were not executed', async () => {
   await using directory = await temporaryDirectory();
-  const args = [...singleMemberWords(directory.path), '--enable-v3', '--failover=quick'];
-  const member = await start(args);
+  const args = [...singleMemberArgs(directory.path), '--enable-v3', '--failover=quick'];
+  const member = await startFromArgs(args);
   const put = { method: 'POST', body: '{"key":"YQ==","value":"MQ=="}' };
 
   const stopping = member.stop({ graceMs: 5_000 });

@@ -1,7 +1,7 @@
 // Two runs as a sequence diagram: a lane for each client and one for the store, time runs downwards. All words are text
 // in the order of reading; the arrows repeat them, and are hidden from screen readers.
 import { escapeHtml } from '@corral/checker';
-import { counted } from '@corral/kit';
+import { pluralize } from '@corral/kit';
 import type { Attempt } from '../../runs/attempt.js';
 import { dialectOf } from '../words.js';
 import { drawOutput, drawSteps } from './drawn-steps.js';
@@ -88,10 +88,10 @@ function drawPart(
   const left = lines.slice(foldedMost).flat();
   if (left.length > 0) {
     const output = drawOutput(left.flatMap((step) => side.output.get(step) ?? []));
-    items.push(`<li class="more">and ${counted(left.length, 'more request')}${output}</li>`);
+    items.push(`<li class="more">and ${pluralize(left.length, 'more request')}${output}</li>`);
   }
   return (
-    `<li class="fold" style="${row}"><details><summary>${counted(lines.flat().length, 'request')}` +
+    `<li class="fold" style="${row}"><details><summary>${pluralize(lines.flat().length, 'request')}` +
     `</summary><ol>${items.join('\n')}</ol></details></li>`
   );
 }

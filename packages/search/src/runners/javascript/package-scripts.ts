@@ -3,7 +3,7 @@
 import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { delimiter, join, resolve } from 'node:path';
-import { shellWord } from '@corral/kit';
+import { shellQuote } from '@corral/kit';
 import { readOutput } from '../files.js';
 import { CannotList } from '../runner.js';
 import type { Invocation, Runner, Test, Workbench } from '../runner.js';
@@ -18,7 +18,7 @@ export function behindPackageScript(runners: readonly Runner[]): Runner {
     where: Pick<Workbench, 'cwd' | 'env'>,
   ): Step[] =>
     stepsOf(
-      command.map(shellWord),
+      command.map(shellQuote),
       { cwd: where.cwd, env: {}, assignments: [], bins: [], scripts: [] },
       (words, cwd) => runners.some((runner) => runner.recognizes(words, { cwd, env: where.env })),
     );
@@ -151,7 +151,8 @@ function within(step: Step, invocation: Invocation): Invocation {
   // A value such as `$ETCD_ENDPOINTS` is known only when the run starts.
   const late = step.assignments.some(needsShell) ? [...step.assignments] : [];
   const preloads = (step.preloads ?? []).map((name) => ` --require ${JSON.stringify(name)}`);
-  if (preloads.length > 0) late.push(`NODE_OPTIONS="$NODE_OPTIONS"${shellWord(preloads.join(''))}`);
+  if (preloads.length > 0)
+    late.push(`NODE_OPTIONS="$NODE_OPTIONS"${shellQuote(preloads.join(''))}`);
   const script = [...late.map((one) => `${one}; export ${one.split('=')[0]}`), 'exec "$@"'].join(
     '; ',
   );

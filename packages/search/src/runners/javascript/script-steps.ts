@@ -1,6 +1,6 @@
 // The commands that a package script comes down to, with nested scripts resolved and launchers taken off.
 import { basename, resolve } from 'node:path';
-import { shellWord } from '@corral/kit';
+import { shellQuote } from '@corral/kit';
 import { CannotList } from '../runner.js';
 import { isCoverageTool, preloadsOf } from './coverage-tools.js';
 import { binDirectories, parseManager, scriptVariables } from './package-managers.js';
@@ -133,7 +133,7 @@ function stepsOfScript(text: string, owner: string, start: Context, isRunner: Is
     const pieces = text.split(/[&|;<>()\n]+/).map((piece) => piece.trim().split(/\s+/));
     const steps = pieces.flatMap((words) => stepsOf(words, start, isRunner));
     if (steps.some((step) => step.isRunner)) throw error;
-    return [{ ...start, words: ['sh', '-c', shellWord(text)], isRunner: false }];
+    return [{ ...start, words: ['sh', '-c', shellQuote(text)], isRunner: false }];
   }
   let context = start;
   return commands.flatMap((words) => {

@@ -1,5 +1,5 @@
 // The entry point of journalctl.
-import { noNode, surroundingsOf } from '../program.js';
+import { notOnNodeMessage, createProgramContext } from '../program.js';
 import { runJournalctl } from './run.js';
 
 const controller = new AbortController();
@@ -7,9 +7,9 @@ process.once('SIGINT', () => controller.abort());
 // The reader has closed the pipe.
 process.stdout.on('error', () => process.exit(0));
 
-const context = surroundingsOf(process);
+const context = createProgramContext(process);
 if (context === undefined) {
-  process.stderr.write(`journalctl: ${noNode}\n`);
+  process.stderr.write(`journalctl: ${notOnNodeMessage}\n`);
   process.exitCode = 1;
 } else {
   process.exitCode = await runJournalctl(process.argv.slice(2), context, controller.signal);

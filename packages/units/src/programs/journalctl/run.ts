@@ -1,11 +1,11 @@
 // Implements journalctl(1) for a node's units, showing the output of the units and the supervisor.
 import type { Clock } from '@corral/kit';
 import type { NodeControl } from '../../control/node-control.js';
-import { formatEntry, formats } from '../journal-entries.js';
-import type { Entry, Format } from '../journal-entries.js';
-import { JournalReader, inOrder, lastEntries } from '../journal-reader.js';
-import { UsageError, expandNames, parseWords, runProgramOf } from '../program.js';
-import type { Surroundings } from '../program.js';
+import { formatEntry, outputFormats } from '../journal-entries.js';
+import type { JournalEntry, OutputFormat } from '../journal-entries.js';
+import { JournalReader, mergeByTime, readLastEntries } from '../journal-reader.js';
+import { UsageError, expandNames, parseCommandLine, runReportingErrors } from '../program.js';
+import type { ProgramContext } from '../program.js';
 
 const followIntervalMs = 200;
 const boolean = { type: 'boolean' } as const;
@@ -28,11 +28,11 @@ const options = {
 /** Returns the exit code. With --follow, runs until `signal` is aborted. */
 export function runJournalctl(
   args: readonly string[],
-  context: Surroundings,
+  context: ProgramContext,
   signal: AbortSignal,
 ): Promise<number> {
-  return runProgramOf('journalctl', context, async () => {
-    const { values, positionals } = parseWords(args, options);
+  return runReportingErrors('journalctl', context, async () => {
+    const { values, positionals } = parseCommandLine(args, options);
     if (positionals.length > 0)
       throw new UsageError(`matching by field is not supported: ${positionals[0]}`);
     const format = parseFormat(values.output);
@@ -43,16 +43,16 @@ export function runJournalctl(
       values.unit === undefined ? loggedUnits : [...new Set(expandNames(values.unit, loggedUnits))];
     const isFollowing = values.follow === true;
     const logs = new MultiUnitReader(control.logs, clock, !isFollowing);
-    const print = (entries: readonly Entry[]): void =>
+    const print = (entries: readonly JournalEntry[]): void =>
       stdout(entries.map((entry) => `${formatEntry(entry, format, hostname)}\n`).join(''));
     let isEmpty = true;
     if (count === Infinity && values.reverse !== true) {
-      for await (const entries of logs.more(units)) {
+      for await (const entries of logs.readNew(units)) {
         isEmpty = false;
         print(entries);
       }
     } else {
-      const { entries, hasAny } = await logs.last(units, count);
+      const { entries, hasAny } = await logs.readLast(units, count);
       isEmpty = !hasAny;
       print(values.reverse === true ? [...entries].reverse() : entries);
     }
@@ -63,7 +63,7 @@ export function runJournalctl(
     while (!signal.aborted) {
       await clock.sleep(followIntervalMs, { signal }).catch(() => undefined);
       const followed = values.unit === undefined ? await control.logs.names() : units;
-      for await (const entries of logs.more(followed)) print(entries);
+      for await (const entries of logs.readNew(followed)) print(entries);
     }
     return 0;
   });
@@ -84,25 +84,25 @@ class MultiUnitReader {
   }
 
   /** Yields the entries that have not been read yet. */
-  more(units: readonly string[]): AsyncGenerator<readonly Entry[], void, undefined> {
+  readNew(units: readonly string[]): AsyncGenerator<readonly JournalEntry[], void, undefined> {
     const now = this.#clock.wallTime();
     const readers = units.map((unit) => {
       const reader = this.#readers.get(unit) ?? new JournalReader(this.#logs, unit);
       this.#readers.set(unit, reader);
       return reader.read(now, this.#isFinalRead);
     });
-    return inOrder(readers);
+    return mergeByTime(readers);
   }
 
   /** Returns the last `count` entries across all the units. */
-  async last(
+  async readLast(
     units: readonly string[],
     count: number,
-  ): Promise<{ readonly entries: readonly Entry[]; readonly hasAny: boolean }> {
-    const readOptions = { count, now: this.#clock.wallTime(), isLast: this.#isFinalRead };
-    let allEntries: readonly Entry[] = [];
+  ): Promise<{ readonly entries: readonly JournalEntry[]; readonly hasAny: boolean }> {
+    const readOptions = { count, now: this.#clock.wallTime(), isFinalRead: this.#isFinalRead };
+    let allEntries: readonly JournalEntry[] = [];
     for (const unit of units) {
-      const { entries, reader } = await lastEntries(this.#logs, unit, readOptions);
+      const { entries, reader } = await readLastEntries(this.#logs, unit, readOptions);
       this.#readers.set(unit, reader);
       allEntries = allEntries.concat(entries);
     }
@@ -111,11 +111,11 @@ class MultiUnitReader {
   }
 }
 
-function parseFormat(text = 'short'): Format {
-  const match = formats.find((format) => format === text);
+function parseFormat(text = 'short'): OutputFormat {
+  const match = outputFormats.find((format) => format === text);
   if (match !== undefined) return match;
   throw new Error(
-    `Unknown output format '${text}'. This journalctl supports ${formats.join(', ')}.`,
+    `Unknown output format '${text}'. This journalctl supports ${outputFormats.join(', ')}.`,
   );
 }
 

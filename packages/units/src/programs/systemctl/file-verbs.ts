@@ -1,10 +1,10 @@
 // The verbs of systemctl(1) that show and change unit files.
 import { errorMessage } from '@corral/kit';
 import type { LinkChange } from '../../files/enable.js';
-import { unitNameOf } from '../program.js';
+import { toUnitName } from '../program.js';
 import { runJobs } from './job-verbs.js';
-import { requireWords } from './options.js';
-import type { Asked, Verb } from './options.js';
+import { requireArgs } from './options.js';
+import type { VerbContext, Verb } from './options.js';
 
 const noInstallMessage = `The unit files have no installation config (WantedBy=, RequiredBy=, Also= or Alias= in
 the [Install] section), so there is nothing to enable.`;
@@ -30,13 +30,13 @@ async function changeUnitFiles(
   verb: 'enable' | 'disable' | 'mask' | 'unmask',
   /** The job to run with --now. */
   command: 'start' | 'stop' | undefined,
-  context: Asked,
+  context: VerbContext,
 ): Promise<number> {
   const { control, options, stderr } = context;
   const printInfo = (text: string): void => {
     if (options.quiet !== true) stderr(text);
   };
-  const units = requireWords(context).map(unitNameOf);
+  const units = requireArgs(context).map(toUnitName);
   for (const unit of units) {
     const state = await control.files.stateOf(unit);
     if (verb === 'mask' && state === undefined) {
@@ -60,10 +60,10 @@ function formatLinkChange({ link, target }: LinkChange): string {
 }
 
 /** Exits with 0 if any of the units is enabled or needs no enabling. */
-async function isEnabled(context: Asked): Promise<number> {
+async function isEnabled(context: VerbContext): Promise<number> {
   const { control, options, stdout, stderr } = context;
   let isAnyEnabled = false;
-  for (const unit of requireWords(context).map(unitNameOf)) {
+  for (const unit of requireArgs(context).map(toUnitName)) {
     const state = await control.files.stateOf(unit);
     if (state === undefined) {
       stderr(`Failed to get unit file state for ${unit}: No such file or directory\n`);
@@ -75,10 +75,10 @@ async function isEnabled(context: Asked): Promise<number> {
   return isAnyEnabled ? 0 : 1;
 }
 
-async function cat(context: Asked): Promise<number> {
+async function cat(context: VerbContext): Promise<number> {
   const { control, stdout, stderr } = context;
   const blocks: string[] = [];
-  for (const unit of requireWords(context).map(unitNameOf)) {
+  for (const unit of requireArgs(context).map(toUnitName)) {
     const files = await control.files.textsOf(unit);
     if (files.length === 0) {
       stderr(`No files found for ${unit}.\n`);

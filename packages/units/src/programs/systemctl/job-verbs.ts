@@ -2,8 +2,8 @@
 import { errorMessage } from '@corral/kit';
 import type { UnitStatus } from '../../manager/unit-manager.js';
 import { expandNames } from '../program.js';
-import { requireWords } from './options.js';
-import type { Asked, Verb } from './options.js';
+import { requireArgs } from './options.js';
+import type { VerbContext, Verb } from './options.js';
 
 const exitCodes = { failed: 1, notApplicable: 3, notFound: 5 } as const;
 
@@ -29,10 +29,10 @@ export const jobVerbs: Readonly<Record<string, Verb>> = {
       'reload-or-try-restart',
     ].map((command) => [
       command,
-      (context: Asked) => runJobs(command, requireWords(context), context),
+      (context: VerbContext) => runJobs(command, requireArgs(context), context),
     ]),
   ),
-  condrestart: (context) => runJobs('try-restart', requireWords(context), context),
+  condrestart: (context) => runJobs('try-restart', requireArgs(context), context),
   'reset-failed': resetFailed,
 };
 
@@ -40,14 +40,14 @@ export const jobVerbs: Readonly<Record<string, Verb>> = {
 export async function runJobs(
   command: string,
   args: readonly string[],
-  context: Asked,
+  context: VerbContext,
 ): Promise<number> {
   const knownNames = (await context.control.units.states()).map(({ name }) => name);
   const jobs = expandNames(args, knownNames).map((name) => runJob(command, name, context));
   return (await Promise.all(jobs)).findLast((code) => code !== 0) ?? 0;
 }
 
-async function runJob(command: string, name: string, context: Asked): Promise<number> {
+async function runJob(command: string, name: string, context: VerbContext): Promise<number> {
   const { control, options, stderr } = context;
   const [status] = await control.units.states([name]);
   const rejection = status && findRejection(command, status);
@@ -63,7 +63,7 @@ async function runJob(command: string, name: string, context: Asked): Promise<nu
     }
   }
   if (rejection !== undefined) {
-    stderr(`Failed to ${command} ${name}: ${rejection.why}\n`);
+    stderr(`Failed to ${command} ${name}: ${rejection.message}\n`);
     return rejection.code;
   }
   const job = control.units.command(command, name);
@@ -83,31 +83,35 @@ async function runJob(command: string, name: string, context: Asked): Promise<nu
 function findRejection(
   command: string,
   { name, loadState, activeState, reason }: UnitStatus,
-): { readonly why: string; readonly code: number } | undefined {
+): { readonly message: string; readonly code: number } | undefined {
   if (loadState === 'not-found' && activeState === 'inactive') {
     const missingState = command === 'stop' ? 'loaded' : 'found';
-    return { why: `Unit ${name} not ${missingState}.`, code: exitCodes.notFound };
+    return { message: `Unit ${name} not ${missingState}.`, code: exitCodes.notFound };
   }
   if (command === 'stop') return undefined;
-  if (loadState === 'masked') return { why: `Unit ${name} is masked.`, code: exitCodes.failed };
+  if (loadState === 'masked') return { message: `Unit ${name} is masked.`, code: exitCodes.failed };
   if (loadState !== 'loaded') {
     const message = `Unit ${name} has a bad unit file setting${reason === undefined ? '' : `: ${reason}`}.`;
-    return { why: message, code: exitCodes.failed };
+    return { message, code: exitCodes.failed };
   }
   return undefined;
 }
 
-async function canReload(name: string, { control }: Asked): Promise<boolean> {
+async function canReload(name: string, { control }: VerbContext): Promise<boolean> {
   const files = await control.files.textsOf(name);
   return files.some(({ text }) => /^[ \t]*ExecReload[ \t]*=[ \t]*\S/m.test(text));
 }
 
-async function isLoaded(name: string, { control }: Asked): Promise<boolean> {
+async function isLoaded(name: string, { control }: VerbContext): Promise<boolean> {
   const [unit] = await control.units.states([name]);
   return unit?.loadState === 'loaded';
 }
 
-async function explainFailure(name: string, result: string, { control }: Asked): Promise<string> {
+async function explainFailure(
+  name: string,
+  result: string,
+  { control }: VerbContext,
+): Promise<string> {
   if (result === 'canceled') return `Job for ${name} canceled.`;
   if (result === 'dependency') return `A dependency job for ${name} failed.`;
   const [unit] = await control.units.states([name]);
@@ -118,7 +122,7 @@ async function explainFailure(name: string, result: string, { control }: Asked):
   );
 }
 
-async function resetFailed({ control, words: args, stderr }: Asked): Promise<number> {
+async function resetFailed({ control, args, stderr }: VerbContext): Promise<number> {
   const units = await control.units.states();
   const failed = units.filter(({ activeState }) => activeState === 'failed');
   if (args.length === 0) {

@@ -1,10 +1,10 @@
 // The verbs of systemctl(1) that print tables.
-import { patternOf } from '../../files/glob.js';
+import { globToRegExp } from '../../files/glob.js';
 import type { UnitStatus } from '../../manager/unit-manager.js';
-import { unitNameOf } from '../program.js';
-import { listed } from './options.js';
-import type { Asked, Verb } from './options.js';
-import { ago, left, timeStamp } from './times.js';
+import { toUnitName } from '../program.js';
+import { splitListOption } from './options.js';
+import type { VerbContext, Verb } from './options.js';
+import { formatTimeAgo, formatTimeLeft, formatTimestamp } from './times.js';
 
 export const listVerbs: Readonly<Record<string, Verb>> = {
   'list-units': listUnits,
@@ -18,9 +18,9 @@ ACTIVE = The high-level unit activation state, i.e. generalization of SUB.
 SUB    = The low-level unit activation state, values depend on unit type.
 `;
 
-async function listUnits(context: Asked): Promise<number> {
+async function listUnits(context: VerbContext): Promise<number> {
   const { control, options, stdout } = context;
-  const states = options.failed === true ? ['failed'] : listed(options.state);
+  const states = options.failed === true ? ['failed'] : splitListOption(options.state);
   const isShown = ({ loadState, activeState, subState }: UnitStatus): boolean => {
     if (states !== undefined) {
       return [loadState, activeState, subState].some((state) => states.includes(state));
@@ -52,13 +52,15 @@ async function listUnits(context: Asked): Promise<number> {
 }
 
 /** Sorts the timers by their next elapse. */
-async function listTimers(context: Asked): Promise<number> {
-  const { control, options, stdout, clock, words: args } = context;
+async function listTimers(context: VerbContext): Promise<number> {
+  const { control, options, stdout, clock, args } = context;
   const now = clock.wallTime();
   const matchesArgs = (name: string): boolean =>
     args.length === 0 ||
     args.some((pattern) =>
-      [name, name.replace(/\.timer$/, '')].some((candidate) => patternOf(pattern).test(candidate)),
+      [name, name.replace(/\.timer$/, '')].some((candidate) =>
+        globToRegExp(pattern).test(candidate),
+      ),
     );
   const timers = (await control.units.states())
     .filter(({ name }) => name.endsWith('.timer') && matchesArgs(name))
@@ -67,8 +69,8 @@ async function listTimers(context: Asked): Promise<number> {
   const rows = timers.map(({ name, trigger }) => {
     const { next, last, unit = '-' } = trigger ?? {};
     return [
-      ...(next === undefined ? ['-', '-'] : [timeStamp(next), left(next - now)]),
-      ...(last === undefined ? ['-', '-'] : [timeStamp(last), ago(now - last)]),
+      ...(next === undefined ? ['-', '-'] : [formatTimestamp(next), formatTimeLeft(next - now)]),
+      ...(last === undefined ? ['-', '-'] : [formatTimestamp(last), formatTimeAgo(now - last)]),
       name,
       unit,
     ];
@@ -84,9 +86,9 @@ function needsAttention({ loadState, activeState }: UnitStatus): boolean {
   return loadState !== 'loaded' || activeState === 'failed';
 }
 
-async function listUnitFiles(context: Asked): Promise<number> {
+async function listUnitFiles(context: VerbContext): Promise<number> {
   const { control, options, stdout } = context;
-  const states = listed(options.state);
+  const states = splitListOption(options.state);
   const files = (await control.files.list()).filter(
     ({ name, state }) => matchesFilters(name, context) && (states?.includes(state) ?? true),
   );
@@ -102,10 +104,10 @@ async function listUnitFiles(context: Asked): Promise<number> {
 }
 
 /** Whether the unit matches --type and the patterns that follow the verb. */
-function matchesFilters(name: string, { words: args, options }: Asked): boolean {
-  const types = listed(options.type);
+function matchesFilters(name: string, { args, options }: VerbContext): boolean {
+  const types = splitListOption(options.type);
   if (types !== undefined && !types.some((type) => name.endsWith(`.${type}`))) return false;
-  return args.length === 0 || args.some((pattern) => patternOf(unitNameOf(pattern)).test(name));
+  return args.length === 0 || args.some((pattern) => globToRegExp(toUnitName(pattern)).test(name));
 }
 
 type Row = readonly string[];
@@ -114,7 +116,7 @@ type Row = readonly string[];
  * Pads each column except the last to its longest cell. Returns false with --no-legend, when no
  * footer should follow.
  */
-function printTable({ options, stdout }: Asked, header: Row, body: readonly Row[]): boolean {
+function printTable({ options, stdout }: VerbContext, header: Row, body: readonly Row[]): boolean {
   const hasLegend = options['no-legend'] !== true;
   const rows = hasLegend ? [header, ...body] : body;
   const widths: number[] = [];

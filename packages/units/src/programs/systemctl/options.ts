@@ -1,5 +1,5 @@
 // The options of systemctl(1) that work on a node, and those that are accepted but ignored.
-import type { Surroundings, Values } from '../program.js';
+import type { ProgramContext, ParsedOptions } from '../program.js';
 
 const boolean = { type: 'boolean' } as const;
 const list = { type: 'string', multiple: true } as const;
@@ -34,22 +34,24 @@ export const options = {
   'ignore-inhibitors': { ...boolean, short: 'i' },
 } as const;
 
-export type Asked = Surroundings & {
+export type VerbContext = ProgramContext & {
   /** The arguments after the verb. */
-  readonly words: readonly string[];
-  readonly options: Values<typeof options>;
+  readonly args: readonly string[];
+  readonly options: ParsedOptions<typeof options>;
 };
 
 /** Resolves with the exit code. */
-export type Verb = (context: Asked) => Promise<number>;
+export type Verb = (context: VerbContext) => Promise<number>;
 
 /** Treats `a,b` like a repeated option. Returns undefined if the option was not given. */
-export function listed(values: readonly string[] | undefined): readonly string[] | undefined {
+export function splitListOption(
+  values: readonly string[] | undefined,
+): readonly string[] | undefined {
   return values?.flatMap((value) => value.split(',')).filter((value) => value !== '');
 }
 
 /** Throws if no unit is named. */
-export function requireWords({ words: args }: Asked): readonly string[] {
+export function requireArgs({ args }: VerbContext): readonly string[] {
   if (args.length === 0) throw new Error('Too few arguments.');
   return args;
 }

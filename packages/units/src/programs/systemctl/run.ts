@@ -1,11 +1,11 @@
 // Implements systemctl(1) for a node's units, with the same arguments, output and exit codes.
-import { UsageError, parseWords, runProgramOf } from '../program.js';
-import type { Surroundings } from '../program.js';
+import { UsageError, parseCommandLine, runReportingErrors } from '../program.js';
+import type { ProgramContext } from '../program.js';
 import { fileVerbs } from './file-verbs.js';
 import { jobVerbs } from './job-verbs.js';
 import { listVerbs } from './list-verbs.js';
 import { options } from './options.js';
-import type { Asked, Verb } from './options.js';
+import type { VerbContext, Verb } from './options.js';
 import { stateVerbs } from './state-verbs.js';
 
 const powerVerbs: Readonly<Record<string, Verb>> = {
@@ -15,10 +15,7 @@ const powerVerbs: Readonly<Record<string, Verb>> = {
 };
 
 /** Rejects arguments, which would be either meant for the firmware or a mistake. */
-async function runPowerAction(
-  { words: args }: Asked,
-  action: () => Promise<void>,
-): Promise<number> {
+async function runPowerAction({ args }: VerbContext, action: () => Promise<void>): Promise<number> {
   if (args.length > 0) throw new Error('Too many arguments.');
   await action();
   return 0;
@@ -41,9 +38,9 @@ const unsupportedVerbs = new Set(
 );
 
 /** Returns the exit code. */
-export function runSystemctl(args: readonly string[], context: Surroundings): Promise<number> {
-  return runProgramOf('systemctl', context, () => {
-    const { values, positionals } = parseWords(args, options);
+export function runSystemctl(args: readonly string[], context: ProgramContext): Promise<number> {
+  return runReportingErrors('systemctl', context, () => {
+    const { values, positionals } = parseCommandLine(args, options);
     if (values.help === true) {
       const names = [...verbs.keys()].join(' ');
       context.stdout(`systemctl [OPTIONS] COMMAND UNIT...\n\nCommands: ${names}\n`);
@@ -51,7 +48,7 @@ export function runSystemctl(args: readonly string[], context: Surroundings): Pr
     }
     const [name = 'list-units', ...rest] = positionals;
     const verb = verbs.get(name);
-    if (verb !== undefined) return verb({ ...context, words: rest, options: values });
+    if (verb !== undefined) return verb({ ...context, args: rest, options: values });
     if (!unsupportedVerbs.has(name)) throw new Error(`Unknown command verb ${name}.`);
     throw new UsageError(`${name} requires systemd; use --runtime docker`);
   });

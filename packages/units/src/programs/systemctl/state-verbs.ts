@@ -1,12 +1,12 @@
 // The verbs of systemctl(1) that report the state of units.
-import { beginnings } from '../../manager/shown-units.js';
+import { timestampProperties } from '../../manager/shown-units.js';
 import type { UnitStatus } from '../../manager/unit-manager.js';
 import { formatEntry } from '../journal-entries.js';
-import { lastEntries } from '../journal-reader.js';
+import { readLastEntries } from '../journal-reader.js';
 import { expandNames } from '../program.js';
-import { listed, requireWords } from './options.js';
-import type { Asked, Verb } from './options.js';
-import { ago, left, timeStamp } from './times.js';
+import { splitListOption, requireArgs } from './options.js';
+import type { VerbContext, Verb } from './options.js';
+import { formatTimeAgo, formatTimeLeft, formatTimestamp } from './times.js';
 
 export const stateVerbs: Readonly<Record<string, Verb>> = {
   status,
@@ -24,11 +24,11 @@ function statusSymbol({ activeState, loadState }: UnitStatus): string {
 
 /** Prints each unit's active state. Exits with 0 if any unit is in one of `states`. */
 async function checkActiveState(
-  context: Asked,
+  context: VerbContext,
   states: readonly string[],
   failureCode: number,
 ): Promise<number> {
-  const units = await resolveUnits(context, requireWords(context));
+  const units = await resolveUnits(context, requireArgs(context));
   if (context.options.quiet !== true) {
     context.stdout(units.map(({ activeState }) => `${activeState}\n`).join(''));
   }
@@ -36,15 +36,15 @@ async function checkActiveState(
 }
 
 async function resolveUnits(
-  { control }: Asked,
+  { control }: VerbContext,
   args: readonly string[],
 ): Promise<readonly UnitStatus[]> {
   const knownNames = (await control.units.states()).map(({ name }) => name);
   return control.units.states(expandNames(args, knownNames));
 }
 
-async function status(context: Asked): Promise<number> {
-  const { words: args, options, stdout, stderr } = context;
+async function status(context: VerbContext): Promise<number> {
+  const { args, options, stdout, stderr } = context;
   const units = await resolveUnits(context, args.length > 0 ? args : ['*']);
   const count = Number(options.lines ?? 10);
   let code = 0;
@@ -64,7 +64,7 @@ async function status(context: Asked): Promise<number> {
   return code;
 }
 
-async function formatStatus(unit: UnitStatus, { control, clock }: Asked): Promise<string> {
+async function formatStatus(unit: UnitStatus, { control, clock }: VerbContext): Promise<string> {
   const { name, description, loadState, activeState, subState, result, since, reason } = unit;
   const { trigger } = unit;
   const line = (title: string, text: string): string => `${title.padStart(11)}: ${text}\n`;
@@ -77,7 +77,8 @@ async function formatStatus(unit: UnitStatus, { control, clock }: Asked): Promis
     : `${loadState} (Reason: ${reason ?? `Unit ${name} is ${loadState}.`})`;
   const detail = activeState === 'failed' ? `Result: ${result}` : subState;
   const now = clock.wallTime();
-  const sinceText = since === undefined ? '' : ` since ${timeStamp(since)}; ${ago(now - since)}`;
+  const sinceText =
+    since === undefined ? '' : ` since ${formatTimestamp(since)}; ${formatTimeAgo(now - since)}`;
   const triggeredBy = (await control.units.states())
     .filter((other) => other.trigger?.unit === name)
     .map((other) => other.name);
@@ -89,7 +90,7 @@ async function formatStatus(unit: UnitStatus, { control, clock }: Asked): Promis
     line('Active', `${activeState} (${detail})${sinceText}`),
     trigger?.next === undefined
       ? ''
-      : line('Trigger', `${timeStamp(trigger.next)}; ${left(trigger.next - now)}`),
+      : line('Trigger', `${formatTimestamp(trigger.next)}; ${formatTimeLeft(trigger.next - now)}`),
     trigger === undefined ? '' : line('Triggers', `● ${trigger.unit}`),
     triggeredBy.length === 0
       ? ''
@@ -114,20 +115,20 @@ function formatFileTree(paths: readonly string[]): string {
 async function formatRecentLog(
   unit: string,
   count: number,
-  { control, clock, hostname }: Asked,
+  { control, clock, hostname }: VerbContext,
 ): Promise<string> {
-  const { entries } = await lastEntries(control.logs, unit, {
+  const { entries } = await readLastEntries(control.logs, unit, {
     count,
     now: clock.wallTime(),
-    isLast: true,
+    isFinalRead: true,
   });
   const lines = entries.map((entry) => `${formatEntry(entry, 'short', hostname)}\n`);
   return lines.length === 0 ? '' : `\n${lines.join('')}`;
 }
 
-async function show(context: Asked): Promise<number> {
-  const { control, words: args, options, stdout } = context;
-  const requested = listed(options.property);
+async function show(context: VerbContext): Promise<number> {
+  const { control, args, options, stdout } = context;
+  const requested = splitListOption(options.property);
   const units = await resolveUnits(context, args);
   const blocks: string[] = [];
   for (const unit of units) {
@@ -150,9 +151,9 @@ function toProperties(
   const { since, activeState } = unit;
   const { unit: triggers = '', next, last } = unit.trigger ?? {};
   const formatTime = (time: number | undefined): string =>
-    time === undefined ? '' : isUnixTime ? `@${Math.floor(time / 1000)}` : timeStamp(time);
-  const times = [...new Set(Object.values(beginnings))].map((name) => {
-    if (since === undefined || name !== beginnings[activeState]) return [name, ''];
+    time === undefined ? '' : isUnixTime ? `@${Math.floor(time / 1000)}` : formatTimestamp(time);
+  const times = [...new Set(Object.values(timestampProperties))].map((name) => {
+    if (since === undefined || name !== timestampProperties[activeState]) return [name, ''];
     return [name, formatTime(since)];
   });
   return {

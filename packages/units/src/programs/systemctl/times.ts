@@ -1,7 +1,7 @@
 // Formats times as systemd does. (systemd.time(7))
 
 /** Formats a time like `Sun 2026-12-20 11:36:48 UTC`. */
-export function timeStamp(time: number): string {
+export function formatTimestamp(time: number): string {
   const date = new Date(time);
   const [weekday = '', , day = '', year = '', clock = ''] = date.toString().split(' ');
   const month = String(date.getMonth() + 1).padStart(2, '0');
@@ -15,12 +15,12 @@ const hour = 60 * minute;
 const day = 24 * hour;
 
 /** For example, `637ms ago`, `1min 5s ago` or `2 days ago`. */
-export function ago(ms: number): string {
+export function formatTimeAgo(ms: number): string {
   return `${formatDuration(ms)} ago`;
 }
 
 /** For example, `10h left`. */
-export function left(ms: number): string {
+export function formatTimeLeft(ms: number): string {
   return `${formatDuration(ms)} left`;
 }
 

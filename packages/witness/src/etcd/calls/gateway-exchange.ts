@@ -1,7 +1,7 @@
 // A call of the v3 API through the JSON gateway.
 import { readJson, readJsonMessages, readJsonResult, rpcs } from '@corral/etcd3';
 import {
-  rpcOfGatewayPath,
+  rpcsByGatewayPath,
   writeJson,
   writeJsonFailure,
   writeJsonStreamFailure,
@@ -45,7 +45,7 @@ export class GatewayExchange implements Exchange {
   }
 
   static of(line: RequestLine, run: EtcdRun, disguise: Disguise): GatewayExchange | undefined {
-    const name = rpcOfGatewayPath.get(line.url.pathname);
+    const name = rpcsByGatewayPath.get(line.url.pathname);
     if (name === undefined || line.method !== 'POST') return undefined;
     return new GatewayExchange(name, line, run, disguise);
   }

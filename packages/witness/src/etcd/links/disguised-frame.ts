@@ -1,8 +1,8 @@
 // A frame with the members of the cluster, whose addresses are those of the witness.
 import { rpcs } from '@corral/etcd3';
 import type { Member, MessageType, RpcName } from '@corral/etcd3';
-import { frameFlag, frameOf, frameType } from '@corral/grpc/http2';
-import { Messages, framed } from '@corral/grpc/messages';
+import { frameFlag, buildFrame, frameType } from '@corral/grpc/http2';
+import { MessageSplitter, frameMessage } from '@corral/grpc/messages';
 import { tellsMembers } from '../calls/disguise.js';
 import type { Disguise } from '../calls/disguise.js';
 import { unpacked } from '../calls/unpacked.js';
@@ -16,11 +16,11 @@ export function disguised(
   disguise: Disguise,
 ): Buffer | undefined {
   if (!tellsMembers(name)) return undefined;
-  const [message] = new Messages(unpacked).read(data);
+  const [message] = new MessageSplitter(unpacked).read(data);
   if (message === undefined) return undefined;
   const type = rpcs[name].response as unknown as MessageType<{ members: readonly Member[] }>;
   const response = type.decode(message);
   const members = disguise.members(response.members);
-  const payload = framed(type.encode({ ...response, members }));
-  return frameOf(frameType.data, flags & frameFlag.endStream, id, payload);
+  const payload = frameMessage(type.encode({ ...response, members }));
+  return buildFrame(frameType.data, flags & frameFlag.endStream, id, payload);
 }

@@ -1,7 +1,7 @@
 // One call of gRPC through the witness: what has passed of it, and what does not pass any more.
 import { rpcs } from '@corral/etcd3';
 import type { RpcName } from '@corral/etcd3';
-import { Messages } from '@corral/grpc/messages';
+import { MessageSplitter } from '@corral/grpc/messages';
 import { BoundedStream } from '../calls/bounded-body.js';
 import type { Call } from '../calls/call.js';
 import { readable } from '../../machine/readable.js';
@@ -51,7 +51,7 @@ export class GrpcStream {
 }
 
 function messageStream(): BoundedStream<Buffer> {
-  const messages = new Messages(unpacked);
+  const messages = new MessageSplitter(unpacked);
   return new BoundedStream((piece) => messages.read(piece));
 }
 

@@ -4,7 +4,7 @@ import {
   HpackDecoder,
   frameFlag,
   frameHeadBytes,
-  frameOf,
+  buildFrame,
   frameType,
   headerFrames,
   writeStreamId,
@@ -82,8 +82,13 @@ function withoutTable([first, ...more]: readonly Buffer[]): readonly Buffer[] {
   const [flags, id] = [first.readUInt8(4), first.readUInt32BE(5)];
   const ends = (flag: number): number => flags & flag;
   return [
-    frameOf(frameType.headers, ends(frameFlag.endStream), id, Buffer.from([0x20])),
-    frameOf(frameType.continuation, ends(frameFlag.endHeaders), id, first.subarray(frameHeadBytes)),
+    buildFrame(frameType.headers, ends(frameFlag.endStream), id, Buffer.from([0x20])),
+    buildFrame(
+      frameType.continuation,
+      ends(frameFlag.endHeaders),
+      id,
+      first.subarray(frameHeadBytes),
+    ),
     ...more,
   ];
 }

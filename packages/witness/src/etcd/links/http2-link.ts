@@ -5,16 +5,16 @@ import type { Failure, RpcName } from '@corral/etcd3';
 import {
   FrameReader,
   clientPreface,
-  failureFrame,
+  errorTrailersFrame,
   frameFlag,
   frameHeadBytes,
-  frameOf,
+  buildFrame,
   frameType,
   http2Error,
-  numberFrame,
-  refusalFrame,
-  setting,
-  withoutPadding,
+  uint32Frame,
+  trailersOnlyFrame,
+  settingId,
+  stripPadding,
   writeStreamId,
 } from '@corral/grpc/http2';
 import { TooLargeError } from '@corral/kit';
@@ -36,8 +36,8 @@ const rpcOfPath: ReadonlyMap<string, RpcName> = new Map(
 
 /** No side may ask the other one for more than the witness reads. */
 const limits: ReadonlyMap<number, number> = new Map([
-  [setting.headerTableSize, tableBytesMax],
-  [setting.maxFrameSize, 16_384],
+  [settingId.headerTableSize, tableBytesMax],
+  [settingId.maxFrameSize, 16_384],
 ]);
 
 /** A fault ends a call as a member that stops does. The text stays exact: Go's client maps it to `ErrStopped`. */
@@ -295,16 +295,16 @@ export class Http2Link {
   #end(stream: GrpcStream, failure: Failure, ready?: Promise<unknown>): void {
     if (stream.isOver) return;
     stream.isOver = true;
-    this.#toMember.push(numberFrame(frameType.reset, stream.id, http2Error.cancel));
+    this.#toMember.push(uint32Frame(frameType.reset, stream.id, http2Error.cancel));
     const tell = (): void => {
       const { code, message } = failure;
       const frame = stream.hasHead
-        ? failureFrame(code, message)
-        : refusalFrame(stream.contentType, code, message);
+        ? errorTrailersFrame(code, message)
+        : trailersOnlyFrame(stream.contentType, code, message);
       writeStreamId(frame, 0, stream.id);
       this.#toClient.push(...this.#fromMember.own(frame));
       if (stream.isHalfClosed) return;
-      this.#toClient.push(numberFrame(frameType.reset, stream.id, http2Error.none));
+      this.#toClient.push(uint32Frame(frameType.reset, stream.id, http2Error.none));
     };
     if (ready === undefined) tell();
     else void ready.then(() => this.#step(tell));
@@ -321,7 +321,7 @@ export class Http2Link {
 
   /** The client got so many bytes more than the member had sent. */
   #balance(more: number): void {
-    if (more < 0) this.#toMember.push(numberFrame(frameType.windowUpdate, 0, -more));
+    if (more < 0) this.#toMember.push(uint32Frame(frameType.windowUpdate, 0, -more));
     else this.#unasked += more;
   }
 
@@ -332,7 +332,7 @@ export class Http2Link {
     this.#unasked -= unasked;
     if (unasked === 0) this.#toMember.push(wholeOf(frame));
     else if (bytes > unasked) {
-      this.#toMember.push(numberFrame(frameType.windowUpdate, 0, bytes - unasked));
+      this.#toMember.push(uint32Frame(frameType.windowUpdate, 0, bytes - unasked));
     }
   }
 }
@@ -341,7 +341,7 @@ export class Http2Link {
 function goAway(): Buffer {
   const head = Buffer.alloc(8);
   head.writeUInt32BE(2 ** 31 - 1);
-  return frameOf(frameType.goAway, 0, 0, Buffer.concat([head, Buffer.from(injectedMark)]));
+  return buildFrame(frameType.goAway, 0, 0, Buffer.concat([head, Buffer.from(injectedMark)]));
 }
 
 function wholeOf({ bytes, begin, end }: Frame): Buffer {
@@ -349,7 +349,7 @@ function wholeOf({ bytes, begin, end }: Frame): Buffer {
 }
 
 function dataOf({ flags, bytes, begin, end }: Frame): Buffer {
-  const data = withoutPadding(flags, bytes, begin, end);
+  const data = stripPadding(flags, bytes, begin, end);
   return bytes.subarray(data.begin, data.end);
 }
 
@@ -362,7 +362,7 @@ function headersOf(frame: Frame): Buffer {
 
 function lowersTable({ bytes, begin, end }: Frame): boolean {
   for (let at = begin; at + 6 <= end; at += 6) {
-    const isTable = bytes.readUInt16BE(at) === setting.headerTableSize;
+    const isTable = bytes.readUInt16BE(at) === settingId.headerTableSize;
     if (isTable && bytes.readUInt32BE(at + 2) < tableBytesMax) return true;
   }
   return false;
@@ -378,7 +378,7 @@ function limited(frame: Frame): Buffer {
 }
 
 function credit(id: number, { begin, end }: Frame): Buffer {
-  return numberFrame(frameType.windowUpdate, id, end - begin);
+  return uint32Frame(frameType.windowUpdate, id, end - begin);
 }
 
 function joined(frames: readonly Uint8Array[]): Uint8Array {

@@ -1,7 +1,7 @@
 // How responses and the events of a watch travel between server and client, and how they do in plain HTTP.
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { pipeline } from 'node:stream/promises';
-import { drained } from '@corral/kit';
+import { waitForDrain } from '@corral/kit';
 import { eventsIn } from '../names/events.js';
 import type { WatchEvent } from '../names/events.js';
 import type { ApiServer, Sent } from './api-server.js';
@@ -55,7 +55,7 @@ export function httpWatchOf(answer: IncomingMessage, response: ServerResponse): 
       response.flushHeaders();
     },
     async send({ bytes }) {
-      if (!response.write(bytes)) await drained(response);
+      if (!response.write(bytes)) await waitForDrain(response);
     },
     end: () => void response.end(),
   };

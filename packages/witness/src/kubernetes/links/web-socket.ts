@@ -1,6 +1,6 @@
 // Watches over WebSocket, as fabric8 opens them. Each message is one event: JSON as text, other encodings as binary.
 import type { IncomingMessage } from 'node:http';
-import { asksForWebSocket } from '@corral/kit';
+import { isWebSocketRequest } from '@corral/kit';
 import { WebSocket, WebSocketServer, createWebSocketStream } from 'ws';
 import { eventInMessage } from '../names/events.js';
 import type { WatchEvent } from '../names/events.js';
@@ -34,7 +34,7 @@ export function isWebSocketWatch(request: IncomingMessage, sent: Sent): boolean 
   return (
     asked?.verb === 'watch' &&
     asked.subresource === undefined &&
-    asksForWebSocket(request) &&
+    isWebSocketRequest(request) &&
     headers['sec-websocket-version'] === '13' &&
     headers['sec-websocket-key'] !== undefined &&
     protocols.every((one, i) => httpToken.test(one) && protocols.indexOf(one) === i)

@@ -1,6 +1,6 @@
 // The addresses at which a suite's own etcd is to listen.
 import { isIP } from 'node:net';
-import { Listener, localhostAt, unbracketed } from '@corral/kit';
+import { Listener, localhostAddresses, unbracketHost } from '@corral/kit';
 import type { ListenAddress } from '@corral/kit';
 import type { Changes, Settings } from './settings.js';
 
@@ -34,13 +34,15 @@ export function proxyAddressesOf(urls: string): readonly ListenAddress[] {
     const url = parsed(text);
     if (url?.protocol === 'https:') throw new Error(`${text} uses TLS`);
     const port = Number(url?.port);
-    const host = unbracketed(url?.hostname ?? '');
+    const host = unbracketHost(url?.hostname ?? '');
     if (url?.protocol !== 'http:' || port === 0 || (host !== 'localhost' && isIP(host) === 0)) {
       throw new Error(`${text} is not an http URL with an IP address and a fixed port`);
     }
-    if (host === 'localhost') return localhostAt(port);
+    if (host === 'localhost') return localhostAddresses(port);
     // Go's wildcard listener takes IPv6 as well.
-    return host === '0.0.0.0' ? [{ host, port }, ...localhostAt(port).slice(1)] : [{ host, port }];
+    return host === '0.0.0.0'
+      ? [{ host, port }, ...localhostAddresses(port).slice(1)]
+      : [{ host, port }];
   });
   return [...new Map(addresses.map((one) => [`${one.host} ${one.port}`, one])).values()];
 }

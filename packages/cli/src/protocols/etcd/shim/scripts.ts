@@ -2,7 +2,7 @@
 // reaches the server, also SIGKILL and SIGSTOP.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { findTool, shellWord } from '@corral/kit';
+import { findTool, shellQuote } from '@corral/kit';
 
 export type Question = {
   readonly secret: string;
@@ -35,8 +35,8 @@ export function writeScripts(
 ): void {
   const asker = join(directory, 'ask.cjs');
   writeFileSync(asker, askerFor(port, secret), { mode: 0o600 });
-  const mkfifo = shellWord(findTool('mkfifo', undefined) ?? 'mkfifo');
-  const fifo = `${shellWord(directory)}/${fifoOf('', '$$')}`;
+  const mkfifo = shellQuote(findTool('mkfifo', undefined) ?? 'mkfifo');
+  const fifo = `${shellQuote(directory)}/${fifoOf('', '$$')}`;
   const script = `#!/bin/sh
 # Options for the suite's Node, such as loaders and coverage, are not for Corral's programs.
 unset NODE_OPTIONS NODE_V8_COVERAGE CORRAL_ETCD_SHIM
@@ -52,7 +52,7 @@ exec ${lineOf(server)} "$@"
 /** As the shim evaluates it. */
 export function answerText({ command, unset, notes }: Answer): string {
   return [
-    ...notes.map((note) => `printf '%s\\n' ${shellWord(`corral: ${note}`)} >&2\n`),
+    ...notes.map((note) => `printf '%s\\n' ${shellQuote(`corral: ${note}`)} >&2\n`),
     ...unset.map((name) => `unset ${name}\n`),
     `exec ${lineOf(command)}\n`,
   ].join('');
@@ -70,5 +70,5 @@ corral.pipe(process.stdout.on('error', () => process.exit(1)));
 }
 
 function lineOf(words: readonly string[]): string {
-  return words.map(shellWord).join(' ');
+  return words.map(shellQuote).join(' ');
 }

@@ -1,6 +1,6 @@
 // The files that a node is given before its first start: its cloud-config as the user wrote it, its addresses,
 // the cluster's CA, and what its units and logins find in their environment. Pure.
-import { quotedWord, withMarks } from '@corral/kit';
+import { quoteUnitFileWord, withMarkerVariables } from '@corral/kit';
 import { planCloudConfig } from '@corral/cloudinit';
 import { userDataOf } from '../../../model/plan/cloud-config.js';
 import { nodeUrls } from '../../../model/store-settings/store-urls.js';
@@ -116,14 +116,16 @@ function nodeVariables(node: NodePlan): Readonly<Record<string, string>> {
     NODE_EXTRA_CA_CERTS: bundle,
     ...(store === undefined
       ? {}
-      : { ...withMarks({ ETCDCTL_ENDPOINTS: store }), FLANNELD_ETCD_ENDPOINTS: store }),
+      : { ...withMarkerVariables({ ETCDCTL_ENDPOINTS: store }), FLANNELD_ETCD_ENDPOINTS: store }),
     ...lockVariables(node),
   };
 }
 
 /** (systemd-system.conf(5), DefaultEnvironment=) */
 function managerConfig(environment: Readonly<Record<string, string>>): string {
-  const words = Object.entries(environment).map(([name, value]) => quotedWord(`${name}=${value}`));
+  const words = Object.entries(environment).map(([name, value]) =>
+    quoteUnitFileWord(`${name}=${value}`),
+  );
   return `[Manager]\nDefaultEnvironment=${words.join(' ')}\n`;
 }
 

@@ -5,7 +5,7 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import type { Hint } from '@corral/kit';
-import { UnitError, resolveBelow } from '@corral/units';
+import { UnitError, resolveInRoot } from '@corral/units';
 import type { OwnPrograms } from '../../../model/programs/installation.js';
 import { nameFlag } from '../../../model/status/missing.js';
 import { mapUrls } from '../../../model/store-settings/store-urls.js';
@@ -178,7 +178,7 @@ export function codeNotRun(
 ): readonly string[] {
   return Object.keys(programs)
     .map((name) => ({ name, path: `/usr/lib/corral/dev/${name}.mjs` }))
-    .filter(({ path }) => existsSync(resolveBelow(root, path)))
+    .filter(({ path }) => existsSync(resolveInRoot(root, path)))
     .map(
       ({ name, path }): Hint =>
         `${path} is ignored; to run your own code on a node: corral dev ${name}${nameFlag(cluster)}`,
@@ -199,7 +199,7 @@ export function isServer(
 
 /** Ours, and not replaced by a file of the node. */
 export function isOwn(path: string, root: string, programs: OwnPrograms): boolean {
-  return programs[basename(path)] !== undefined && !existsSync(resolveBelow(root, path));
+  return programs[basename(path)] !== undefined && !existsSync(resolveInRoot(root, path));
 }
 
 export function resolveExecutable(
@@ -211,7 +211,7 @@ export function resolveExecutable(
   const own = programs[basename(path)];
   const dev = join(devFolderOf(root), `${basename(path)}.mjs`);
   if (own !== undefined && existsSync(dev)) return { file: node, words: [dev] };
-  const below = resolveBelow(root, path);
+  const below = resolveInRoot(root, path);
   if (existsSync(below)) return { file: below, words: [] };
   if (own !== undefined) return { file: node, words: [own] };
   return existsSync(path) ? { file: path, words: [] } : undefined;

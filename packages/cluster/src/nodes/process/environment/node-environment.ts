@@ -1,7 +1,7 @@
 // The environment of the programs of a node: units, and what `corral exec` runs.
 import { basename, dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { dialVariable, withMarks } from '@corral/kit';
+import { dialVariable, withMarkerVariables } from '@corral/kit';
 import { controlSocket } from '@corral/units';
 import { lockVariables } from '../../../model/store-settings/fleet-and-locksmith.js';
 import { nodeUrls } from '../../../model/store-settings/store-urls.js';
@@ -38,7 +38,7 @@ export function nodeEnvironment(options: {
     SSL_CERT_FILE: authorityFileOf(clusterFolder),
     ...(store === undefined
       ? {}
-      : { ...withMarks({ ETCDCTL_ENDPOINTS: store }), FLANNELD_ETCD_ENDPOINTS: store }),
+      : { ...withMarkerVariables({ ETCDCTL_ENDPOINTS: store }), FLANNELD_ETCD_ENDPOINTS: store }),
     ...lockVariables(node),
   };
 }

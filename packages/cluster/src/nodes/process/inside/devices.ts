@@ -10,7 +10,7 @@ import {
 } from 'node:fs';
 import { join, dirname } from 'node:path';
 import { randomUUID } from 'node:crypto';
-import { isThere } from '@corral/units';
+import { pathExists } from '@corral/units';
 import type { Mount } from '../../../model/home/mounts.js';
 import type { RootMounts } from './node-root.js';
 import { link, makeFolder, share, show, touch } from './places.js';
@@ -86,10 +86,10 @@ function layDevices(folder: string, folders: readonly string[]): string {
 /** As the machine has it: a link into /usr, or a folder. */
 function laySystemFolder(root: string, name: string): readonly Mount[] {
   const from = `/${name}`;
-  if (!isThere(from)) return [];
+  if (!pathExists(from)) return [];
   const to = join(root, name);
   if (lstatSync(from).isSymbolicLink()) {
-    if (!isThere(to)) symlinkSync(readlinkSync(from), to);
+    if (!pathExists(to)) symlinkSync(readlinkSync(from), to);
     if (lstatSync(to).isSymbolicLink()) return [];
   }
   return [show(from, makeFolder(root, from), true)];

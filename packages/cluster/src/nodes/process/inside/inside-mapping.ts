@@ -2,8 +2,8 @@
 // and what is left where this machine refuses name spaces.
 import { closeSync, existsSync, openSync, readSync } from 'node:fs';
 import { basename } from 'node:path';
-import { programsAt } from '@corral/kit';
-import { resolveBelow } from '@corral/units';
+import { programNamesIn } from '@corral/kit';
+import { resolveInRoot } from '@corral/units';
 import type { ExecLine, InsideMapping } from '@corral/units';
 import { isOwn, isServer } from '../environment/mapping.js';
 import type { OwnPrograms } from '../../../model/programs/installation.js';
@@ -65,7 +65,7 @@ function mayRunOutside(
   root: string,
   programs: OwnPrograms,
 ): boolean {
-  const place = resolveBelow(root, path);
+  const place = resolveInRoot(root, path);
   if (!existsSync(place)) return isOwn(path, root, programs) && isClient(path, words);
   return isBinary(place);
 }
@@ -78,7 +78,7 @@ function isClient(path: string, words: readonly string[]): boolean {
   const name = basename(path);
   // systemctl and journalctl reach a node over its socket, and nothing else.
   return (
-    programsAt('process nodes').includes(name) ||
+    programNamesIn('process nodes').includes(name) ||
     (name === 'etcdctl' && !words.some((word) => reaching.has(word)))
   );
 }

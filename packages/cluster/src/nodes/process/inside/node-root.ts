@@ -12,7 +12,7 @@ import {
   statSync,
 } from 'node:fs';
 import { dirname, join, relative, sep } from 'node:path';
-import { isThere, resolveBelow } from '@corral/units';
+import { pathExists, resolveInRoot } from '@corral/units';
 import type { OwnPrograms } from '../../../model/programs/installation.js';
 import { devFolderOf } from '../environment/mapping.js';
 import { etcdInside } from '../../../model/store-settings/etcd-plan.js';
@@ -91,7 +91,7 @@ function writeFiles(root: string, plan: RootPlan): void {
   if (existsSync('/etc/resolv.conf')) {
     writeOwn(root, '/etc/resolv.conf', readFileSync('/etc/resolv.conf', 'utf8'));
   }
-  link('../run', resolveBelow(root, '/var/run', { followLast: false }));
+  link('../run', resolveInRoot(root, '/var/run', { followLast: false }));
 }
 
 /** Programs that run already read it again. */
@@ -102,7 +102,7 @@ export function writeHosts(root: string, hosts: readonly Host[]): void {
 
 /** A file that somebody else wrote is theirs. */
 export function writeOwn(root: string, path: string, text: string): void {
-  const place = resolveBelow(root, path);
+  const place = resolveInRoot(root, path);
   mkdirSync(dirname(place), { recursive: true });
   if (existsSync(place) && !readFileSync(place, 'utf8').startsWith(ownMark)) return;
   writeChanged(place, ownMark + text);
@@ -112,13 +112,13 @@ export function writeOwn(root: string, path: string, text: string): void {
 function borrow(root: string, path: string): readonly Mount[] {
   const from = `/etc/${path}`;
   if (!existsSync(from)) return [];
-  const to = resolveBelow(root, from);
+  const to = resolveInRoot(root, from);
   const isFolder = statSync(from).isDirectory();
-  if (isThere(to) && !isEmpty(to)) {
+  if (pathExists(to) && !isEmpty(to)) {
     // Certificates of the node's own come on top of those that all trust.
     const bundle = 'ca-certificates.crt';
     const [known, own] = [join(from, bundle), join(to, bundle)];
-    if (path === 'ssl/certs' && existsSync(known) && !isThere(own)) copyFileSync(known, own);
+    if (path === 'ssl/certs' && existsSync(known) && !pathExists(own)) copyFileSync(known, own);
     return [];
   }
   if (isFolder) mkdirSync(to, { recursive: true });
@@ -135,7 +135,7 @@ function isEmpty(path: string): boolean {
 /** /usr/sbin is a link on some machines; a folder over it would hide all that is there. */
 function layPrograms(folder: string, programs: Readonly<Record<string, string>>): void {
   writePrograms(join(folder, 'usr', 'bin'), programs);
-  if (!isThere('/usr/sbin') || lstatSync('/usr/sbin').isSymbolicLink()) return;
+  if (!pathExists('/usr/sbin') || lstatSync('/usr/sbin').isSymbolicLink()) return;
   mkdirSync(join(folder, 'usr', 'sbin'), { recursive: true });
   for (const name of Object.keys(programs)) {
     link(`../bin/${name}`, join(folder, 'usr', 'sbin', name));

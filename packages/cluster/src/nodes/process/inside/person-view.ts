@@ -2,7 +2,7 @@
 // between what is the person's own: the home, the working folder, and whatever PATH leads to.
 import { accessSync, constants, existsSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
-import { resolveBelow } from '@corral/units';
+import { resolveInRoot } from '@corral/units';
 import type { Environment } from '../../../model/runtime/provider.js';
 import { personDevices } from './devices.js';
 import { fstab, readMountTable } from '../../../model/home/mounts.js';
@@ -50,7 +50,7 @@ export function isInView(program: string, nodeFolder: string, person: Person): b
   const isShown = (path: string): boolean =>
     !covered.some((folder) => isBelow(path, folder)) || own.some((folder) => isBelow(path, folder));
   const isThere = (path: string): boolean =>
-    isProgram(resolveBelow(root, path)) || (isShown(path) && isProgram(path));
+    isProgram(resolveInRoot(root, path)) || (isShown(path) && isProgram(path));
   if (isAbsolute(program)) return isThere(program);
   if (program.includes('/')) return isProgram(resolve(root, program));
   const path = (person.environment['PATH'] ?? '').split(':').filter(isAbsolute);

@@ -1,7 +1,7 @@
 // Folders, files and links that mounts are laid on.
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { isThere, resolveBelow } from '@corral/units';
+import { pathExists, resolveInRoot } from '@corral/units';
 import type { Mount } from '../../../model/home/mounts.js';
 
 /** Where the runtime's own things lie inside of a node; units cannot change them. */
@@ -9,18 +9,18 @@ export const ownPlace = '/run/corral';
 
 /** A folder of a node, wherever its units' links lead. */
 export function makeFolder(root: string, path: string): string {
-  const place = resolveBelow(root, path);
+  const place = resolveInRoot(root, path);
   mkdirSync(place, { recursive: true });
   return place;
 }
 
 export function touch(path: string): void {
   mkdirSync(dirname(path), { recursive: true });
-  if (!isThere(path)) writeFileSync(path, '');
+  if (!pathExists(path)) writeFileSync(path, '');
 }
 
 export function link(target: string, path: string): void {
-  if (!isThere(path)) symlinkSync(target, path);
+  if (!pathExists(path)) symlinkSync(target, path);
 }
 
 /** The same files to read at another place; `deep` with what is mounted below them. */

@@ -2,7 +2,7 @@
 // alone, and those that would need a machine, which say so.
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { shellWord } from '@corral/kit';
+import { shellQuote } from '@corral/kit';
 import { writeProgram } from '../../../model/programs/code-files.js';
 import type { OwnPrograms } from '../../../model/programs/installation.js';
 import { ownPlace } from './places.js';
@@ -167,7 +167,7 @@ export function writePrograms(folder: string, programs: Readonly<Record<string, 
  * `systemctl` is where that of the node lies.
  */
 export function powerPrograms(systemctl: string): Readonly<Record<string, string>> {
-  const file = shellWord(systemctl);
+  const file = shellQuote(systemctl);
   return {
     reboot: atOnce(`${file} reboot`),
     poweroff: atOnce(`${file} poweroff`),

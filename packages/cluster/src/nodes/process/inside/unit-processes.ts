@@ -3,7 +3,7 @@
 // of its own, and its end is the end of both.
 import { basename } from 'node:path';
 import type { Duplex } from 'node:stream';
-import { exitExec, findBeside, machineProcesses, startProcess } from '@corral/units';
+import { exitExec, findInSameNamespace, machineProcesses, startProcess } from '@corral/units';
 import type {
   Account,
   ListedProcess,
@@ -134,7 +134,7 @@ export class UnitProcesses implements Processes {
 
   find(inside: number): ListedProcess | undefined {
     const holder = this.#holder.current;
-    return holder === undefined ? undefined : findBeside(holder.pid, inside);
+    return holder === undefined ? undefined : findInSameNamespace(holder.pid, inside);
   }
 
   listen(path: string, onNote: (text: string) => void): Promise<NotifySocket> {

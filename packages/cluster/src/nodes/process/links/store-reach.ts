@@ -1,7 +1,7 @@
 // From when on others reach the store of a node: as soon as it listens. It is ready only once it has the data of the
 // others, and they have to reach it for that. Dials before that are refused, as they would be without links.
 import { connect } from 'node:net';
-import { unbracketed } from '@corral/kit';
+import { unbracketHost } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import type { UnitState } from '@corral/units';
 import { listenersAt } from '../../machine/socket-holder.js';
@@ -45,7 +45,7 @@ export class StoreReach {
 /** A look at the system's table takes milliseconds, and a server of TLS complains in its log about silent dials. */
 function isListenedOn(url: string): boolean | Promise<boolean> {
   const { protocol, hostname, port } = new URL(url);
-  const [host, number] = [unbracketed(hostname), Number(port)];
+  const [host, number] = [unbracketHost(hostname), Number(port)];
   if (protocol === 'https:') return listenersAt(host, number).size > 0;
   return new Promise((resolve) => {
     const socket = connect({ host, port: number });

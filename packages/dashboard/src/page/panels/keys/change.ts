@@ -1,5 +1,5 @@
 // A change of the store that a person asks for: as a request of the v2 API, and as the command that does the same.
-import { shellWord } from '@corral/kit/page';
+import { shellQuote } from '@corral/kit/page';
 
 /** `index` is that of the last change that the person saw: nobody's later one is overwritten. */
 export type Change =
@@ -53,7 +53,7 @@ export function requestOf(change: Change): ChangeRequest {
 export function wordsOf(change: Change): string {
   const { kind, path } = change;
   const ttl = 'ttl' in change ? ` --ttl ${change.ttl}` : '';
-  const key = shellWord(path);
+  const key = shellQuote(path);
   switch (kind) {
     case 'create':
       return `mk${ttl} ${withValue(key, change.value)}`;
@@ -71,5 +71,5 @@ export function wordsOf(change: Change): string {
 /** etcdctl takes a first "-" for a flag, and reads a value that is not given from its input. */
 function withValue(key: string, value: string): string {
   if (value.length > wordMax || value.includes('\0')) return `${key} <FILE`;
-  return `${value.startsWith('-') ? '-- ' : ''}${key} ${shellWord(value)}`;
+  return `${value.startsWith('-') ? '-- ' : ''}${key} ${shellQuote(value)}`;
 }

@@ -1,5 +1,5 @@
 // The keys of the v3 API: by their beginning, with the chosen one beside them.
-import { shellWord } from '@corral/kit/page';
+import { shellQuote } from '@corral/kit/page';
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { pageClock } from '../../common/clock.js';
@@ -109,7 +109,7 @@ function Chosen({ item, isGone }: { readonly item: V3Key; readonly isGone: boole
       {name !== undefined && (
         <Command
           title="Equivalent command"
-          text={`ETCDCTL_API=3 ${corral('etcdctl', `get ${shellWord(name)}`)}`}
+          text={`ETCDCTL_API=3 ${corral('etcdctl', `get ${shellQuote(name)}`)}`}
         />
       )}
     </section>

@@ -1,6 +1,6 @@
 // The last lines of all logs, in blocks that do not change once they are full: the page draws each block once. Pure.
 import type { LogLine } from '@corral/cluster';
-import { escapeControls, lineParts } from '@corral/kit/page';
+import { escapeControls, splitLogLine } from '@corral/kit/page';
 
 export type ShownLine = {
   /** Grows from line to line. */
@@ -71,7 +71,7 @@ export function wordsOf(filter: string): readonly string[] {
 }
 
 function shownLine({ node, text, time }: LogLine, id: number): ShownLine {
-  const parts = lineParts(text);
+  const parts = splitLogLine(text);
   if (parts !== undefined) return { id, node, ...parts };
   const clock = time.replace(/^.*T|Z$/g, '');
   return { id, node, clock, level: 'info', message: escapeControls(text), facts: '' };

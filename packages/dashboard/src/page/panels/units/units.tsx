@@ -1,6 +1,6 @@
 // The panel of fleet: units by machines, what they are asked and what they do.
 import type { FleetStatus } from '@corral/cluster';
-import { shellWord } from '@corral/kit/page';
+import { shellQuote } from '@corral/kit/page';
 import { Fragment } from 'preact';
 import { Empty, ErrorLine, Waiting } from '../../common/pieces.js';
 import { corral } from '../corral.js';
@@ -75,7 +75,7 @@ function Grid({ machines, rows }: GridProps) {
                   <td colSpan={machines.length + 2}>
                     <p class="why">
                       <State look={look} words="not running" />: {why}.{' '}
-                      <code>{corral('fleetctl', `explain ${shellWord(name)}`)}</code>
+                      <code>{corral('fleetctl', `explain ${shellQuote(name)}`)}</code>
                     </p>
                   </td>
                 </tr>

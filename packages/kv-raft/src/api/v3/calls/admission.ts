@@ -5,27 +5,27 @@ import type { RpcName } from '@corral/etcd3';
 import type { Clock } from '@corral/kit';
 import type { Backend } from '../../../member/backend.js';
 import type { Caller, Callers } from './callers.js';
-import type { Client, OpenStream, StreamCall, UnaryCall } from './calls.js';
-import { callLater, openLater } from './late-tokens.js';
-import { LeaderDemand, leaderlessMax } from './leader-demand.js';
-import { refusal } from './refusals.js';
+import type { StreamClient, OpenStream, StreamCall, UnaryCall } from './calls.js';
+import { callAfterToken, openAfterToken } from './late-tokens.js';
+import { LeaderMonitor, leaderlessChecksMax } from './leader-demand.js';
+import { etcdError } from './refusals.js';
 
 type AnyUnary = UnaryCall<object, object>;
 type AnyStream = StreamCall<object, object>;
 type AdmissionMember = {
   readonly backend: Backend;
-  readonly callers: Pick<Callers, 'tokenOnItsWay'>;
+  readonly callers: Pick<Callers, 'waitForToken'>;
 };
 
 export class Admission {
   readonly #member: AdmissionMember;
   readonly #electionMs: number;
-  readonly #leaderMonitor: LeaderDemand;
+  readonly #leaderMonitor: LeaderMonitor;
 
   constructor(member: AdmissionMember, clock: Clock, electionMs: number) {
     this.#member = member;
     this.#electionMs = electionMs;
-    this.#leaderMonitor = new LeaderDemand(member.backend, clock, electionMs);
+    this.#leaderMonitor = new LeaderMonitor(member.backend, clock, electionMs);
   }
 
   /** Runs the unary call `name` if it is admitted. Otherwise throws a `GrpcError`. */
@@ -37,21 +37,31 @@ export class Admission {
     caller: Caller,
   ): ReturnType<AnyUnary> {
     const { backend, callers } = this.#member;
-    if (backend.isLearner && !isAllowedOnLearner(name, request)) throw refusal('notForLearners');
+    if (backend.isLearner && !isAllowedOnLearner(name, request)) throw etcdError('notForLearners');
     if (requiresLeader(caller)) this.#requireLeader();
-    const tokenArrival = callers.tokenOnItsWay(caller);
+    const tokenArrival = callers.waitForToken(caller);
     if (tokenArrival === undefined) return call(request, bytes, caller);
-    return callLater(tokenArrival, (bytesCopy) => call(request, bytesCopy, caller), bytes, caller);
+    return callAfterToken(
+      tokenArrival,
+      (bytesCopy) => call(request, bytesCopy, caller),
+      bytes,
+      caller,
+    );
   }
 
   /** Opens the stream `name` if it is admitted. Otherwise throws a `GrpcError`. */
-  open(name: RpcName, open: AnyStream, client: Client<object>, caller: Caller): OpenStream<object> {
+  open(
+    name: RpcName,
+    open: AnyStream,
+    client: StreamClient<object>,
+    caller: Caller,
+  ): OpenStream<object> {
     const { backend, callers } = this.#member;
-    if (backend.isLearner && name !== 'snapshot') throw refusal('notForLearners');
-    const openWithToken = (streamClient: Client<object>): OpenStream<object> => {
-      const tokenArrival = callers.tokenOnItsWay(caller);
+    if (backend.isLearner && name !== 'snapshot') throw etcdError('notForLearners');
+    const openWithToken = (streamClient: StreamClient<object>): OpenStream<object> => {
+      const tokenArrival = callers.waitForToken(caller);
       if (tokenArrival === undefined) return open(streamClient, caller);
-      return openLater(tokenArrival, () => open(streamClient, caller), streamClient);
+      return openAfterToken(tokenArrival, () => open(streamClient, caller), streamClient);
     };
     if (!requiresLeader(caller)) return openWithToken(client);
     this.#requireLeader();
@@ -69,9 +79,9 @@ export class Admission {
     const isLeaderless =
       failover === 'quick'
         ? // Go clients abandon their watches on this error, so a mere election must not trigger it.
-          raft.leaderlessMs > leaderlessMax * this.#electionMs
+          raft.leaderlessMs > leaderlessChecksMax * this.#electionMs
         : raft.leaderId === undefined;
-    if (isLeaderless) throw refusal('noLeader');
+    if (isLeaderless) throw etcdError('noLeader');
   }
 }
 

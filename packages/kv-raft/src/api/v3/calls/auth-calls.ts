@@ -7,10 +7,10 @@ import { rootName } from '@corral/mvcc';
 import type { HeaderResponse } from '@corral/mvcc';
 import { passwordBytesMax } from '../../../auth/hasher.js';
 import type { Passwords } from '../../../auth/passwords.js';
-import { senderOf } from '../../v2/sender.js';
+import { identifySender } from '../../v2/sender.js';
 import type { UnaryCalls } from './calls.js';
 import { commandType } from '../machine/commands.js';
-import { refusal } from './refusals.js';
+import { etcdError } from './refusals.js';
 import type { V3Member } from './v3-member.js';
 import { authChangeNames } from '../machine/auth-changes.js';
 import type { AuthChangeName } from '../machine/auth-changes.js';
@@ -38,18 +38,18 @@ function passwordChanges(member: V3Member, passwords: Passwords) {
       throw new GrpcError(grpcStatus.unknown, message);
     }
     const hash = await passwords.hash(password);
-    if (hash === undefined) throw refusal('tooManyRequests');
+    if (hash === undefined) throw etcdError('tooManyRequests');
     return Buffer.from(hash).toString('base64');
   };
   return {
     async userAdd({ name, password, options }, _bytes, caller) {
-      callers.demandRoot(caller);
+      callers.requireRoot(caller);
       const hashedPassword = options?.noPassword === true ? '' : await hashPassword(password);
       const bytes = rpcs.userAdd.request.encode({ name, options, hashedPassword });
       return member.write<HeaderResponse>(commandType.userAdd, bytes, caller);
     },
     async userChangePassword({ name, password, hashedPassword: providedHash }, _bytes, caller) {
-      callers.demandRoot(caller);
+      callers.requireRoot(caller);
       const hashedPassword = password === '' ? providedHash : await hashPassword(password);
       const bytes = rpcs.userChangePassword.request.encode({ name, hashedPassword });
       return member.write<HeaderResponse>(commandType.userChangePassword, bytes, caller);
@@ -67,14 +67,14 @@ function loginCalls(member: V3Member, passwords: Passwords, webTokens: WebTokens
     async authenticate({ name, password }, _bytes, { socket }) {
       await member.catchUp();
       for (;;) {
-        if (!auth.enabled) throw refusal('authNotEnabled');
+        if (!auth.enabled) throw etcdError('authNotEnabled');
         const { revision } = auth;
         const user = auth.user(name);
         if (user?.noPassword === true) throw new GrpcError(grpcStatus.unknown, noPasswordMessage);
-        const { address } = senderOf({ socket });
+        const { address } = identifySender({ socket });
         const verdict = await passwords.verify({ name, password }, user?.password, address);
-        if (verdict === 'busy') throw refusal('tooManyRequests');
-        if (verdict === 'wrong') throw refusal('authenticationFailed');
+        if (verdict === 'busy') throw etcdError('tooManyRequests');
+        if (verdict === 'wrong') throw etcdError('authenticationFailed');
         const token = webTokens?.issue({ name, revision }) ?? (await issueSimpleToken(name));
         // A JWT login bypasses the log, so catch up with the latest user changes explicitly.
         if (webTokens !== undefined) await member.catchUp();
@@ -92,33 +92,33 @@ function readCalls(member: V3Member) {
   return {
     async authStatus(_request, _bytes, caller) {
       await member.catchUp();
-      callers.demandRoot(caller);
+      callers.requireRoot(caller);
       return { header: currentHeader(), enabled: auth.enabled, authRevision: auth.revision };
     },
     async userList(_request, _bytes, caller) {
       await member.catchUp();
-      callers.demandRoot(caller);
+      callers.requireRoot(caller);
       return { header: currentHeader(), users: auth.userNames() };
     },
     async roleList(_request, _bytes, caller) {
       await member.catchUp();
-      callers.demandRoot(caller);
+      callers.requireRoot(caller);
       return { header: currentHeader(), roles: auth.roleNames() };
     },
     /** Users may read their own record and their own roles without being root. */
     async userGet({ name }, _bytes, caller) {
       await member.catchUp();
-      if (callers.askerOf(caller).name !== name) callers.demandRoot(caller);
+      if (callers.authenticate(caller).name !== name) callers.requireRoot(caller);
       const user = auth.user(name);
-      if (user === undefined) throw refusal('userNotFound');
+      if (user === undefined) throw etcdError('userNotFound');
       return { header: currentHeader(), roles: user.roles };
     },
     async roleGet({ role: name }, _bytes, caller) {
       await member.catchUp();
-      const currentUser = auth.user(callers.askerOf(caller).name);
-      if (currentUser?.roles.includes(name) !== true) callers.demandRoot(caller);
+      const currentUser = auth.user(callers.authenticate(caller).name);
+      if (currentUser?.roles.includes(name) !== true) callers.requireRoot(caller);
       const role = auth.role(name);
-      if (role === undefined) throw refusal('roleNotFound');
+      if (role === undefined) throw etcdError('roleNotFound');
       return {
         header: currentHeader(),
         perm: name === rootName ? [allKeysPermission] : role.permissions,

@@ -1,9 +1,9 @@
 // Authenticates the sender of a call, by its token or by the common name in its client certificate.
 import type { Socket } from 'node:net';
-import type { Asker, AuthStore } from '@corral/mvcc';
-import { nobody } from '@corral/mvcc';
-import { senderOf } from '../../v2/sender.js';
-import { refusal, refuse } from './refusals.js';
+import type { Requester, AuthStore } from '@corral/mvcc';
+import { anonymous } from '@corral/mvcc';
+import { identifySender } from '../../v2/sender.js';
+import { etcdError, throwIfRejected } from './refusals.js';
 import type { Tokens } from '../machine/tokens.js';
 import type { WebTokens } from './web-tokens.js';
 
@@ -38,19 +38,19 @@ export class Callers {
    * Returns the caller's identity, which is anonymous while auth is disabled. Throws if the token
    * is invalid or has expired.
    */
-  askerOf(caller: Caller): Asker {
+  authenticate(caller: Caller): Requester {
     const { enabled, revision } = this.#auth;
-    if (!enabled) return nobody;
+    if (!enabled) return anonymous;
     const token = tokenOf(caller);
     if (token !== undefined && this.#webTokens !== undefined) {
       const requester = this.#webTokens.read(token);
-      if (requester === undefined) throw refusal('invalidAuthToken');
+      if (requester === undefined) throw etcdError('invalidAuthToken');
       return requester;
     }
     const name = token === undefined ? this.#certificateName(caller) : this.#tokens.use(token);
     if (name !== undefined) return { name, revision };
-    if (token !== undefined) throw refusal('invalidAuthToken');
-    return nobody;
+    if (token !== undefined) throw etcdError('invalidAuthToken');
+    return anonymous;
   }
 
   /**
@@ -58,33 +58,34 @@ export class Callers {
    * so a JWT is verified only for the first message, and later ones get that user's current
    * permissions. The function throws for an anonymous caller if auth is enabled.
    */
-  askersOf(caller: Caller): () => Asker {
+  streamAuthenticator(caller: Caller): () => Requester {
     let name: string | undefined;
     return () => {
       if (name === undefined) {
-        this.demandUser(caller);
-        const requester = this.askerOf(caller);
+        this.requireUser(caller);
+        const requester = this.authenticate(caller);
         const isCheckedEachTime = this.#webTokens === undefined || tokenOf(caller) === undefined;
-        if (isCheckedEachTime || requester === nobody) return requester;
+        if (isCheckedEachTime || requester === anonymous) return requester;
         name = requester.name;
       }
       return { name, revision: this.#auth.revision };
     };
   }
 
-  demandUser(caller: Caller): void {
-    if (this.#auth.enabled && this.askerOf(caller) === nobody) throw refusal('emptyUserName');
+  requireUser(caller: Caller): void {
+    if (this.#auth.enabled && this.authenticate(caller) === anonymous)
+      throw etcdError('emptyUserName');
   }
 
-  demandRoot(caller: Caller): void {
-    refuse(this.#auth.refusalOfRoot(this.askerOf(caller)));
+  requireRoot(caller: Caller): void {
+    throwIfRejected(this.#auth.refusalOfRoot(this.authenticate(caller)));
   }
 
   /**
    * Another member may have issued the token so recently that this member has not applied it yet.
    * In that case, returns a promise that resolves once this member has caught up.
    */
-  tokenOnItsWay(caller: Caller): Promise<void> | undefined {
+  waitForToken(caller: Caller): Promise<void> | undefined {
     const token = this.#auth.enabled ? tokenOf(caller) : undefined;
     if (token === undefined) return undefined;
     if (this.#webTokens !== undefined) {
@@ -99,7 +100,7 @@ export class Callers {
   #certificateName({ socket, isJson }: Caller): string | undefined {
     if (isJson === true) return undefined;
     if (!this.#commonNames.has(socket))
-      this.#commonNames.set(socket, senderOf({ socket }).commonName);
+      this.#commonNames.set(socket, identifySender({ socket }).commonName);
     return this.#commonNames.get(socket);
   }
 }

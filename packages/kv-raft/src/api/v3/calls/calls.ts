@@ -15,7 +15,7 @@ export type UnaryCall<Request, Response> = (
 ) => Sparse<Response> | Promise<Sparse<Response>>;
 
 /** The receiving end of a stream's responses. */
-export interface Client<Response> {
+export interface StreamClient<Response> {
   /** Always accepts the message. Returns false if the call should send no more until `resume` is called. */
   send(response: Sparse<Response>): boolean;
   end(): void;
@@ -25,17 +25,17 @@ export interface Client<Response> {
 
 /** The handler of an open stream. Only `receive` may throw. */
 export interface OpenStream<Request> {
-  take(request: Request): void;
+  receive(request: Request): void;
   /** Called when the client can take messages again. */
-  goOn?(): void;
+  resume?(): void;
   /** Called when the client has finished sending. */
-  halfClosed?(): void;
+  onHalfClose?(): void;
   /** Called when the client no longer waits for responses. */
-  closed?(): void;
+  onClose?(): void;
 }
 
 export type StreamCall<Request, Response> = (
-  client: Client<Response>,
+  client: StreamClient<Response>,
   caller: Caller,
 ) => OpenStream<Request>;
 

@@ -5,13 +5,13 @@ import type {
   LearnerProblem,
   Member,
   MemberOutcome,
-  MemberRefusal,
+  MemberRejection,
 } from '../../../member/backend.js';
 import type { Caller } from './callers.js';
 import type { UnaryCalls } from './calls.js';
-import { raftRefusal, refusal } from './refusals.js';
-import type { Cause } from './refusals.js';
-import { idOf } from './v3-member.js';
+import { raftError, etcdError } from './refusals.js';
+import type { FailureName } from './refusals.js';
+import { parseHexId } from './v3-member.js';
 import type { V3Member } from './v3-member.js';
 
 export function clusterCalls(member: V3Member) {
@@ -27,12 +27,12 @@ export function clusterCalls(member: V3Member) {
   /** Catch up first, because a lagging member may not know that a permission was revoked. */
   const requireRoot = async (caller: Caller): Promise<void> => {
     await member.catchUp();
-    callers.demandRoot(caller);
+    callers.requireRoot(caller);
   };
   return {
     memberList({ linearizable }, _bytes, caller) {
       const list = () => {
-        callers.demandUser(caller);
+        callers.requireUser(caller);
         return listResponse();
       };
       return linearizable ? member.catchUp().then(list) : list();
@@ -50,8 +50,8 @@ export function clusterCalls(member: V3Member) {
     },
     async memberUpdate({ id, peerUrls }, _bytes, caller) {
       await requireRoot(caller);
-      if (!backend.members().some((candidate) => idOf(candidate.id) === id))
-        throw refusal('memberNotFound');
+      if (!backend.members().some((candidate) => parseHexId(candidate.id) === id))
+        throw etcdError('memberNotFound');
       checkUrls(peerUrls);
       return toChangeResponse(await backend.updateMember(id.toString(16), peerUrls));
     },
@@ -69,37 +69,37 @@ function toMemberEntry({
   clientUrls,
   isLearner = false,
 }: Member): V3MemberEntry {
-  return { id: idOf(id), name, peerUrls, clientUrls, isLearner };
+  return { id: parseHexId(id), name, peerUrls, clientUrls, isLearner };
 }
 
 /** In a real etcd, an unparsable URL would crash every member. */
 function checkUrls(urls: readonly string[]): void {
   const isValid = (url: string): boolean =>
     /^https?:\/\/[^/?#]+:\d+$/.test(url) && URL.canParse(url);
-  if (urls.length === 0 || !urls.every(isValid)) throw refusal('invalidMemberUrls');
+  if (urls.length === 0 || !urls.every(isValid)) throw etcdError('invalidMemberUrls');
 }
 
-function toGrpcError(rejection: MemberRefusal): GrpcError {
+function toGrpcError(rejection: MemberRejection): GrpcError {
   switch (rejection.kind) {
     case 'id-exists':
-      return refusal('memberExists');
+      return etcdError('memberExists');
     case 'peer-url-exists':
-      return refusal('peerUrlExists');
+      return etcdError('peerUrlExists');
     case 'not-found':
     case 'removed':
-      return refusal('memberNotFound');
+      return etcdError('memberNotFound');
     case 'unsafe':
-      return refusal('notEnoughStartedMembers');
+      return etcdError('notEnoughStartedMembers');
     case 'unhealthy':
-      return refusal('unhealthyCluster');
+      return etcdError('unhealthyCluster');
     case 'learner':
-      return refusal(learnerFailures[rejection.problem]);
+      return etcdError(learnerFailures[rejection.problem]);
     case 'failed':
-      return raftRefusal(rejection.failure, rejection.message);
+      return raftError(rejection.failure, rejection.message);
   }
 }
 
-const learnerFailures: Readonly<Record<LearnerProblem, Cause>> = {
+const learnerFailures: Readonly<Record<LearnerProblem, FailureName>> = {
   'too-many': 'tooManyLearners',
   'votes-already': 'memberNotLearner',
   'not-ready': 'learnerNotReady',

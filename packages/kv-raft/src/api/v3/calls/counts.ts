@@ -17,7 +17,7 @@ export class V3Counts {
   leasesExpired = 0;
 
   /** Counts an applied command, including commands from clients of other members. */
-  applied({ type, bytes }: V3Command, result: Result<unknown, unknown>): void {
+  recordApplied({ type, bytes }: V3Command, result: Result<unknown, unknown>): void {
     if (!result.ok) return;
     switch (type) {
       case commandType.put:
@@ -27,7 +27,7 @@ export class V3Counts {
         this.deletions += 1;
         break;
       case commandType.txn:
-        this.transacted(result.response as TxnResponse);
+        this.recordTxn(result.response as TxnResponse);
         break;
       case commandType.leaseGrant:
         this.leasesGranted += 1;
@@ -47,7 +47,7 @@ export class V3Counts {
     }
   }
 
-  transacted({ responses }: Pick<TxnResponse, 'responses'>): void {
+  recordTxn({ responses }: Pick<TxnResponse, 'responses'>): void {
     if (responses.length > 1) this.transactions += 1;
     for (const operation of responses) this.#recordOperation(operation);
   }

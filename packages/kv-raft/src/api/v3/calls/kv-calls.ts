@@ -17,19 +17,19 @@ import type {
 import type { UnaryCalls } from './calls.js';
 import { commandType } from '../machine/commands.js';
 import { whenDone } from '../machine/scheduler.js';
-import { refuse } from './refusals.js';
-import { bytesOfPut, bytesOfTxn, demandSoundData, demandSpace } from './space.js';
-import type { Answer, V3Member } from './v3-member.js';
+import { throwIfRejected } from './refusals.js';
+import { estimatePutBytes, estimateTxnBytes, requireNoCorruption, requireSpace } from './space.js';
+import type { CallResult, V3Member } from './v3-member.js';
 
 export function kvCalls(member: V3Member) {
   const { access, store, scheduler } = member.machine;
   const { callers, times } = member;
   return {
-    range(request, _bytes, caller): Answer<RangeResponse> {
+    range(request, _bytes, caller): CallResult<RangeResponse> {
       const requestedAt = times.now();
-      refuse(checkRange(request));
+      throwIfRejected(checkRange(request));
       const authorize = () => {
-        refuse(access.refusalOfRange(callers.askerOf(caller), request));
+        throwIfRejected(access.refusalOfRange(callers.authenticate(caller), request));
         member.counts.ranges += 1;
       };
       const read = () => {
@@ -37,14 +37,14 @@ export function kvCalls(member: V3Member) {
         if (request.rangeEnd !== '') {
           const steps = withAuthorization(authorize, store.rangeInParts(request));
           return whenDone(scheduler.run(steps, caller), (result) => {
-            times.ranged(result.ok, requestedAt, startedAt);
-            return member.answer(result);
+            times.recordRange(result.ok, requestedAt, startedAt);
+            return member.toResponse(result);
           });
         }
         authorize();
         const result = store.range(request);
-        times.ranged(result.ok, requestedAt, startedAt);
-        return member.answer(result);
+        times.recordRange(result.ok, requestedAt, startedAt);
+        return member.toResponse(result);
       };
       if (request.serializable) return read();
       const barrier = member.catchUp();
@@ -54,37 +54,38 @@ export function kvCalls(member: V3Member) {
         : scheduler.runBehind(barrier, read, caller);
     },
     put(request, bytes, caller) {
-      refuse(checkPut(request));
-      demandSpace(member, bytesOfPut(request));
+      throwIfRejected(checkPut(request));
+      requireSpace(member, estimatePutBytes(request));
       return member.write<PutResponse>(commandType.put, bytes, caller);
     },
     deleteRange(request, bytes, caller) {
-      refuse(checkDeleteRange(request));
-      demandSoundData(member);
+      throwIfRejected(checkDeleteRange(request));
+      requireNoCorruption(member);
       return member.write<DeleteRangeResponse>(commandType.deleteRange, bytes, caller);
     },
-    txn(request, bytes, caller): Answer<TxnResponse> {
-      refuse(checkTxn(request, member.limits.txnOperations));
+    txn(request, bytes, caller): CallResult<TxnResponse> {
+      throwIfRejected(checkTxn(request, member.limits.txnOperations));
       if (!isReadOnly(request)) {
-        demandSpace(member, bytesOfTxn(request));
+        requireSpace(member, estimateTxnBytes(request));
         return member.write<TxnResponse>(commandType.txn, bytes, caller);
       }
-      const authorize = () => refuse(access.refusalOfTxn(callers.askerOf(caller), request));
+      const authorize = () =>
+        throwIfRejected(access.refusalOfTxn(callers.authenticate(caller), request));
       const read = () => {
         const startedAt = times.now();
         const steps = withAuthorization(authorize, store.readTxnInParts(request));
         return whenDone(scheduler.run(steps, caller), (result) => {
-          times.transacted(startedAt);
-          if (result.ok) member.counts.transacted(result.response);
-          return member.answer(result);
+          times.recordReadOnlyTxn(startedAt);
+          if (result.ok) member.counts.recordTxn(result.response);
+          return member.toResponse(result);
         });
       };
       return isSerializable(request) ? read() : scheduler.runBehind(member.catchUp(), read, caller);
     },
     async compact({ physical }, bytes, caller) {
-      demandSoundData(member);
+      requireNoCorruption(member);
       const { compact } = commandType;
-      const { header } = await member.manage<HeaderResponse>(compact, bytes, caller);
+      const { header } = await member.proposeAsAdmin<HeaderResponse>(compact, bytes, caller);
       if (physical) await member.machine.freed();
       return { header: member.header(header.revision) };
     },

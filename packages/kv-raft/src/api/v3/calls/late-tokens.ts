@@ -1,10 +1,10 @@
 // Delays calls until their auth token, issued by another member, has been replicated to this one.
 import type { Caller } from './callers.js';
-import type { Client, OpenStream } from './calls.js';
-import { refusal } from './refusals.js';
+import type { StreamClient, OpenStream } from './calls.js';
+import { etcdError } from './refusals.js';
 
 /** `call` receives a copy of `bytes`, because the original is only valid during the request. */
-export function callLater<Response>(
+export function callAfterToken<Response>(
   tokenArrival: Promise<void>,
   call: (bytes: Uint8Array) => Response | Promise<Response>,
   bytes: Uint8Array,
@@ -14,16 +14,16 @@ export function callLater<Response>(
   let isCanceled = false;
   caller.onCancel = () => (isCanceled = true);
   return tokenArrival.then(() => {
-    if (isCanceled) throw refusal('requestCanceled');
+    if (isCanceled) throw etcdError('requestCanceled');
     return call(bytesCopy);
   });
 }
 
 /** Requests that arrive in the meantime are queued until the stream is open. */
-export function openLater(
+export function openAfterToken(
   tokenArrival: Promise<void>,
   open: () => OpenStream<object>,
-  client: Client<object>,
+  client: StreamClient<object>,
 ): OpenStream<object> {
   let stream: OpenStream<object> | undefined;
   const queued: ((stream: OpenStream<object>) => void)[] = [];
@@ -40,15 +40,15 @@ export function openLater(
     })
     .catch((error: unknown) => {
       client.fail(error);
-      stream?.closed?.();
+      stream?.onClose?.();
     });
   return {
-    take: (request) => runOrQueue((opened) => opened.take(request)),
-    goOn: () => stream?.goOn?.(),
-    halfClosed: () => runOrQueue((opened) => opened.halfClosed?.()),
-    closed() {
+    receive: (request) => runOrQueue((opened) => opened.receive(request)),
+    resume: () => stream?.resume?.(),
+    onHalfClose: () => runOrQueue((opened) => opened.onHalfClose?.()),
+    onClose() {
       isClosed = true;
-      stream?.closed?.();
+      stream?.onClose?.();
     },
   };
 }

@@ -5,14 +5,14 @@
 import { setMaxListeners } from 'node:events';
 import type { Clock } from '@corral/kit';
 import type { Backend, RequestFailure } from '../../../member/backend.js';
-import { requestMsMax } from '../../../member/limits.js';
-import { refusal } from './refusals.js';
+import { requestTimeoutMs } from '../../../member/limits.js';
+import { etcdError } from './refusals.js';
 
 /** The delay before a retry, and the interval between checks on a leader that has not responded yet. */
 const retryIntervalMs = 50;
 
 /** Failures which mean that the leader is unreachable or has stepped down. */
-export const ofLeader: readonly RequestFailure[] = [
+export const leaderFailures: readonly RequestFailure[] = [
   'E_RAFT_LEADER_CHANGED',
   'E_RAFT_TIMEOUT',
   'E_RAFT_TIMEOUT_LEADER_FAILED',
@@ -21,7 +21,7 @@ export const ofLeader: readonly RequestFailure[] = [
   'E_RAFT_DROPPED',
 ];
 
-export class LeaderAsker {
+export class LeaderRequester {
   readonly #backend: Backend;
   readonly #clock: Clock;
   readonly #electionMs: number;
@@ -38,15 +38,15 @@ export class LeaderAsker {
   }
 
   /** Calls `send` until it succeeds or times out. `send` returns undefined if it failed because of the leader. */
-  async ask<Response>(send: () => Promise<Response | undefined>): Promise<Response> {
-    const deadline = this.#clock.now() + requestMsMax(this.#electionMs);
+  async request<Response>(send: () => Promise<Response | undefined>): Promise<Response> {
+    const deadline = this.#clock.now() + requestTimeoutMs(this.#electionMs);
     while (this.#clock.now() < deadline) {
       const leader = await this.#waitForLeader(deadline);
       const response = await this.#tryLeader(leader, send, deadline);
       if (response !== undefined) return response;
       await this.#sleep(retryIntervalMs);
     }
-    throw refusal('timedOut');
+    throw etcdError('timedOut');
   }
 
   close(): void {
@@ -60,7 +60,7 @@ export class LeaderAsker {
       if (leaderId !== undefined) return leaderId;
       const remainingMs = deadline - this.#clock.now();
       await this.#sleep(Math.min(this.#electionMs, remainingMs));
-      if (remainingMs <= this.#electionMs) throw refusal('noLeader');
+      if (remainingMs <= this.#electionMs) throw etcdError('noLeader');
     }
   }
 
@@ -111,7 +111,7 @@ export class LeaderAsker {
 
   async #sleep(ms: number): Promise<void> {
     await this.#clock.sleep(ms, { signal: this.#shutdown.signal }).catch(() => {
-      throw refusal('serverStopped');
+      throw etcdError('serverStopped');
     });
   }
 }

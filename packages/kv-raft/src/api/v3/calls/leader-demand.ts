@@ -2,16 +2,16 @@
 // without one.
 import type { Clock } from '@corral/kit';
 import type { Backend } from '../../../member/backend.js';
-import type { Client, OpenStream } from './calls.js';
-import { refusal } from './refusals.js';
+import type { StreamClient, OpenStream } from './calls.js';
+import { etcdError } from './refusals.js';
 
 /**
  * The number of consecutive leaderless checks, one per election timeout, after which streams end
  * (etcd 3.5, v3rpc/interceptor.go).
  */
-export const leaderlessMax = 3;
+export const leaderlessChecksMax = 3;
 
-export class LeaderDemand {
+export class LeaderMonitor {
   readonly #backend: Backend;
   readonly #timer: { cancel(): void };
   /** For each open stream, a function that terminates it. */
@@ -25,23 +25,23 @@ export class LeaderDemand {
 
   /** Opens a stream that is terminated if the member stays leaderless. */
   open(
-    open: (client: Client<object>) => OpenStream<object>,
-    client: Client<object>,
+    open: (client: StreamClient<object>) => OpenStream<object>,
+    client: StreamClient<object>,
   ): OpenStream<object> {
     const unregister = (): boolean => this.#streams.delete(terminate);
     const stream = open(withUnregister(client, unregister));
     const terminate = (): void => {
-      client.fail(refusal('noLeader'));
-      stream.closed?.();
+      client.fail(etcdError('noLeader'));
+      stream.onClose?.();
     };
     this.#streams.add(terminate);
     return {
-      take: (request) => stream.take(request),
-      goOn: () => stream.goOn?.(),
-      halfClosed: () => stream.halfClosed?.(),
-      closed() {
+      receive: (request) => stream.receive(request),
+      resume: () => stream.resume?.(),
+      onHalfClose: () => stream.onHalfClose?.(),
+      onClose() {
         unregister();
-        stream.closed?.();
+        stream.onClose?.();
       },
     };
   }
@@ -53,14 +53,17 @@ export class LeaderDemand {
   #check(): void {
     this.#leaderlessChecks =
       this.#backend.raft.leaderId === undefined ? this.#leaderlessChecks + 1 : 0;
-    if (this.#leaderlessChecks < leaderlessMax) return;
+    if (this.#leaderlessChecks < leaderlessChecksMax) return;
     for (const terminate of this.#streams) terminate();
     this.#streams.clear();
   }
 }
 
 /** Wraps `client` so that `unregister` is called when the server ends the stream. */
-function withUnregister(client: Client<object>, unregister: () => void): Client<object> {
+function withUnregister(
+  client: StreamClient<object>,
+  unregister: () => void,
+): StreamClient<object> {
   return {
     send: (response) => client.send(response),
     end() {

@@ -8,11 +8,11 @@ import type {
 import type { Prng } from '@corral/kit';
 import { checkLeaseGrant } from '@corral/mvcc';
 import type { HeaderResponse, LeaseGrantResponse } from '@corral/mvcc';
-import type { Client, StreamCall, UnaryCalls } from './calls.js';
+import type { StreamClient, StreamCall, UnaryCalls } from './calls.js';
 import { commandType } from '../machine/commands.js';
-import type { LeaseKeeper } from './lease-keeper.js';
-import { refuse } from './refusals.js';
-import { demandSoundData, demandSpace, leaseBytes } from './space.js';
+import type { LeaseManager } from './lease-keeper.js';
+import { throwIfRejected } from './refusals.js';
+import { requireNoCorruption, requireSpace, leaseBytes } from './space.js';
 import type { V3Member } from './v3-member.js';
 
 export type LeaseOptions = {
@@ -31,23 +31,23 @@ export function leaseCalls(
   const { callers } = member;
   return {
     leaseGrant(request, _bytes, caller) {
-      demandSpace(member, leaseBytes);
-      refuse(checkLeaseGrant(request));
-      callers.demandUser(caller);
+      requireSpace(member, leaseBytes);
+      throwIfRejected(checkLeaseGrant(request));
+      callers.requireUser(caller);
       const id = request.id === 0n ? randomLeaseId(prng) : request.id;
       const grantRequest: LeaseGrantRequest = { id, ttl: Math.max(request.ttl, ttlMin) };
       const bytes = leaseGrantRequest.encode(grantRequest);
       return member.write<LeaseGrantResponse>(commandType.leaseGrant, bytes, caller);
     },
     leaseRevoke(_request, bytes, caller) {
-      demandSoundData(member);
-      callers.demandUser(caller);
+      requireNoCorruption(member);
+      callers.requireUser(caller);
       return member.write<HeaderResponse>(commandType.leaseRevoke, bytes, caller);
     },
     async leaseTimeToLive({ id, keys }, _bytes, caller) {
       await catchUp();
-      callers.demandUser(caller);
-      if (keys) refuse(access.refusalOfLease(callers.askerOf(caller), 'read', id));
+      callers.requireUser(caller);
+      if (keys) throwIfRejected(access.refusalOfLease(callers.authenticate(caller), 'read', id));
       const header = member.header(store.revision);
       const lease = store.lease(id);
       if (lease === undefined) return { header, id, ttl: -1 };
@@ -56,11 +56,12 @@ export function leaseCalls(
       return { header, id, ttl, grantedTtl: lease.grantedTtl, keys: attachedKeys };
     },
     leaseLeases(_request, _bytes, caller) {
-      callers.demandUser(caller);
-      const requester = callers.askerOf(caller);
-      for (const { id } of store.leases()) refuse(access.refusalOfLease(requester, 'read', id));
-      const leases = store.leases().map(({ id }) => ({ id, left: leaseTimes.left(id) }));
-      leases.sort((a, b) => a.left - b.left);
+      callers.requireUser(caller);
+      const requester = callers.authenticate(caller);
+      for (const { id } of store.leases())
+        throwIfRejected(access.refusalOfLease(requester, 'read', id));
+      const leases = store.leases().map(({ id }) => ({ id, remainingMs: leaseTimes.left(id) }));
+      leases.sort((a, b) => a.remainingMs - b.remainingMs);
       return { header: member.header(store.revision), leases };
     },
   } satisfies UnaryCalls;
@@ -69,13 +70,13 @@ export function leaseCalls(
 /** Sends one response per request, in order. */
 export function keepAliveCall(
   member: V3Member,
-  leaseManager: LeaseKeeper,
+  leaseManager: LeaseManager,
 ): StreamCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> {
   const { access, store } = member.machine;
   const { callers } = member;
-  return (client: Client<LeaseKeepAliveResponse>, caller) => {
-    const authenticate = callers.askersOf(caller);
-    const unregister = leaseManager.join(client);
+  return (client: StreamClient<LeaseKeepAliveResponse>, caller) => {
+    const authenticate = callers.streamAuthenticator(caller);
+    const unregister = leaseManager.register(client);
     let pendingCount = 0;
     let isHalfClosed = false;
     const endIfDone = (): void => {
@@ -84,8 +85,8 @@ export function keepAliveCall(
       client.end();
     };
     return {
-      take({ id }) {
-        refuse(access.refusalOfLease(authenticate(), 'write', id));
+      receive({ id }) {
+        throwIfRejected(access.refusalOfLease(authenticate(), 'write', id));
         pendingCount += 1;
         // As in etcd, take the header before renewing. At a later revision, a revocation may have
         // deleted the lease's keys.
@@ -99,11 +100,11 @@ export function keepAliveCall(
           (error: unknown) => client.fail(error),
         );
       },
-      halfClosed() {
+      onHalfClose() {
         isHalfClosed = true;
         endIfDone();
       },
-      closed: unregister,
+      onClose: unregister,
     };
   };
 }

@@ -2,11 +2,11 @@
 import type { Clock } from '@corral/kit';
 import type { Result } from '@corral/mvcc';
 import type { RequestFailure } from '../../../member/backend.js';
-import type { Client } from './calls.js';
+import type { StreamClient } from './calls.js';
 import { commandType, encodeNumbers } from '../machine/commands.js';
-import { LeaderAsker, ofLeader } from './leader-asker.js';
-import { raftRefusal, refusal } from './refusals.js';
-import type { Cause } from './refusals.js';
+import { LeaderRequester, leaderFailures } from './leader-asker.js';
+import { raftError, etcdError } from './refusals.js';
+import type { FailureName } from './refusals.js';
 import type { V3Member } from './v3-member.js';
 import { Waiters } from './waiters.js';
 
@@ -23,13 +23,13 @@ type Renewal = {
 
 type FailedOutcome = { readonly failure: RequestFailure; readonly message?: string | undefined };
 
-export class LeaseKeeper {
+export class LeaseManager {
   readonly #member: V3Member;
   readonly #clock: Clock;
   readonly #electionMs: number;
   readonly #timer: { cancel(): void };
   /** Undefined if the failover mode is 'quick'. */
-  readonly #leaderRequester: LeaderAsker | undefined;
+  readonly #leaderRequester: LeaderRequester | undefined;
   /** The open keep-alive streams. */
   readonly #clients = new Waiters();
   #renewals: Renewal[] = [];
@@ -44,7 +44,7 @@ export class LeaseKeeper {
     this.#electionMs = electionMs;
     const { backend } = member;
     this.#leaderRequester =
-      backend.failover === 'etcd' ? new LeaderAsker(backend, clock, electionMs) : undefined;
+      backend.failover === 'etcd' ? new LeaderRequester(backend, clock, electionMs) : undefined;
     this.#timer = clock.every(expiryCheckIntervalMs, () => this.#checkExpiry(), {
       background: true,
     });
@@ -62,7 +62,7 @@ export class LeaseKeeper {
   async catchUp(): Promise<void> {
     const { backend } = this.#member;
     if (this.#leaderRequester === undefined) return this.#member.catchUp();
-    await this.#leaderRequester.ask(async () => {
+    await this.#leaderRequester.request(async () => {
       const outcome = await backend.readBarrierV3();
       if (outcome.ok) return true;
       throwUnlessLeaderFailure(outcome);
@@ -71,14 +71,14 @@ export class LeaseKeeper {
   }
 
   /** Registers a client to be notified when this member stops. Returns a function that unregisters it. */
-  join(client: Pick<Client<never>, 'fail'>): () => void {
-    return this.#clients.join(client);
+  register(client: Pick<StreamClient<never>, 'fail'>): () => void {
+    return this.#clients.register(client);
   }
 
   close(): void {
     this.#timer.cancel();
     this.#leaderRequester?.close();
-    if (this.#leaderRequester === undefined) this.#clients.end(refusal('serverStopped'));
+    if (this.#leaderRequester === undefined) this.#clients.end(etcdError('serverStopped'));
   }
 
   /**
@@ -112,15 +112,15 @@ export class LeaseKeeper {
     const { backend } = this.#member;
     const type = commandType.leaseRenew;
     if (this.#leaderRequester === undefined) return this.#member.propose(type, ids);
-    return this.#leaderRequester.ask(async () => {
+    return this.#leaderRequester.request(async () => {
       const outcome = await backend.writeV3({ type, bytes: ids });
       if (!outcome.ok) {
         throwUnlessLeaderFailure(outcome);
         return undefined;
       }
-      const result = outcome.answer as Result<readonly number[], Cause>;
+      const result = outcome.answer as Result<readonly number[], FailureName>;
       if (result.ok) return result.response;
-      throw refusal(result.error);
+      throw etcdError(result.error);
     });
   }
 
@@ -164,5 +164,5 @@ export class LeaseKeeper {
 
 /** Throws unless the failure is caused by the leader, and so is worth a retry. */
 function throwUnlessLeaderFailure({ failure, message }: FailedOutcome): void {
-  if (!ofLeader.includes(failure)) throw raftRefusal(failure, message);
+  if (!leaderFailures.includes(failure)) throw raftError(failure, message);
 }

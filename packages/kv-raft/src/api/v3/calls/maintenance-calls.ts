@@ -5,8 +5,8 @@ import { storageVersion, v3ServerVersion } from '../../../config/version.js';
 import { alarmAction, alarmKind } from '../machine/alarms.js';
 import type { UnaryCalls } from './calls.js';
 import { commandType } from '../machine/commands.js';
-import { refusal } from './refusals.js';
-import { idOf } from './v3-member.js';
+import { etcdError } from './refusals.js';
+import { parseHexId } from './v3-member.js';
 import type { V3Member } from './v3-member.js';
 
 const downgradeAction = { cancel: 2 } as const;
@@ -18,14 +18,14 @@ export function maintenanceCalls(member: V3Member) {
   const { store, alarms, scheduler } = machine;
   return {
     status(_request, _bytes, caller) {
-      callers.demandUser(caller);
+      callers.requireUser(caller);
       const { leaderId, term, commitIndex, appliedIndex } = backend.raft;
       return {
         header: member.header(store.revision),
         version: v3ServerVersion,
         dbSize: member.databaseBytes,
         dbSizeInUse: member.databaseBytesInUse,
-        leader: leaderId === undefined ? 0n : idOf(leaderId),
+        leader: leaderId === undefined ? 0n : parseHexId(leaderId),
         raftIndex: commitIndex,
         raftTerm: term,
         raftAppliedIndex: appliedIndex,
@@ -43,31 +43,35 @@ export function maintenanceCalls(member: V3Member) {
     async alarm(request, bytes, caller) {
       const currentHeader = () => member.header(store.revision);
       if (request.action === alarmAction.get) {
-        callers.demandUser(caller);
+        callers.requireUser(caller);
         return { header: currentHeader(), alarms: alarms.list(request.alarm) };
       }
-      const changed = await member.manage<readonly AlarmMember[]>(commandType.alarm, bytes, caller);
+      const changed = await member.proposeAsAdmin<readonly AlarmMember[]>(
+        commandType.alarm,
+        bytes,
+        caller,
+      );
       return { header: currentHeader(), alarms: changed };
     },
     async hashKv({ revision }, _bytes, caller) {
-      callers.demandRoot(caller);
+      callers.requireRoot(caller);
       const startedAt = times.now();
       const result = await scheduler.run(store.hashInParts(revision), caller);
-      if (result.ok) times.hashesOfRevisions.add(times.now() - startedAt);
-      return member.answer(result);
+      if (result.ok) times.revisionHashes.add(times.now() - startedAt);
+      return member.toResponse(result);
     },
     /** Hashes the store up to the current revision. */
     async hash(_request, _bytes, caller) {
-      callers.demandRoot(caller);
+      callers.requireRoot(caller);
       const startedAt = times.now();
       const result = await scheduler.run(store.hashInParts(0), caller);
       times.hashes.add(times.now() - startedAt);
-      const { header, hash } = member.answer(result);
+      const { header, hash } = member.toResponse(result);
       return { header, hash };
     },
     /** No older version can read the data, so every downgrade is rejected. */
     downgrade({ action, version }, _bytes, caller) {
-      callers.demandRoot(caller);
+      callers.requireRoot(caller);
       // Like etcd, report success even though there is no downgrade to cancel.
       if (action === downgradeAction.cancel) {
         return { header: member.header(store.revision), version: clusterVersion };
@@ -76,20 +80,21 @@ export function maintenanceCalls(member: V3Member) {
         throw new GrpcError(grpcStatus.unknown, 'etcdserver: unknown method');
       }
       const isVersion = /^\d+\.\d+(\.\d+)?$/.test(version);
-      throw refusal(isVersion ? 'invalidDowngradeVersion' : 'wrongDowngradeVersionFormat');
+      throw etcdError(isVersion ? 'invalidDowngradeVersion' : 'wrongDowngradeVersionFormat');
     },
     async moveLeader({ targetId }, _bytes, caller) {
-      callers.demandRoot(caller);
+      callers.requireRoot(caller);
       const { leaderId } = backend.raft;
-      if (leaderId === undefined || idOf(leaderId) !== member.id) throw refusal('notLeader');
-      const target = backend.members().find(({ id }) => idOf(id) === targetId);
-      if (target === undefined || target.isLearner === true) throw refusal('badLeaderTransferee');
+      if (leaderId === undefined || parseHexId(leaderId) !== member.id)
+        throw etcdError('notLeader');
+      const target = backend.members().find(({ id }) => parseHexId(id) === targetId);
+      if (target === undefined || target.isLearner === true) throw etcdError('badLeaderTransferee');
       const isMoved = target.id === leaderId || (await backend.moveLeader(target.id));
-      if (!isMoved) throw refusal('timedOut');
+      if (!isMoved) throw etcdError('timedOut');
       return {};
     },
     async defragment(_request, _bytes, caller) {
-      callers.demandRoot(caller);
+      callers.requireRoot(caller);
       const startedAt = times.now();
       times.defragmenting += 1;
       await machine.freed();

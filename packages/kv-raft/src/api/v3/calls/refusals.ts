@@ -3,20 +3,20 @@ import { failures } from '@corral/etcd3';
 import { GrpcError, grpcStatus } from '@corral/grpc';
 import type { RequestFailure } from '../../../member/backend.js';
 
-export type Cause = keyof typeof failures;
+export type FailureName = keyof typeof failures;
 
-export function refusal(failureName: Cause): GrpcError {
+export function etcdError(failureName: FailureName): GrpcError {
   const { code, message } = failures[failureName];
   return new GrpcError(code, message);
 }
 
 /** Throws the error that a check returned, if there is one. */
-export function refuse(failureName: Cause | undefined): void {
-  if (failureName !== undefined) throw refusal(failureName);
+export function throwIfRejected(failureName: FailureName | undefined): void {
+  if (failureName !== undefined) throw etcdError(failureName);
 }
 
 /** Formats an error like grpc-go, because watch clients compare this string. */
-export function textInGo({ code, message }: GrpcError): string {
+export function formatGoError({ code, message }: GrpcError): string {
   return `rpc error: code = ${goCodeNames.get(code) ?? 'Unknown'} desc = ${message}`;
 }
 
@@ -28,12 +28,12 @@ const goCodeNames: ReadonlyMap<number, string> = new Map([
 ]);
 
 /** Converts a Raft request failure to the error that the client sees. */
-export function raftRefusal(failure: RequestFailure, detail?: string): GrpcError {
-  const error = refusal(failureNamesByRaftCode[failure]);
+export function raftError(failure: RequestFailure, detail?: string): GrpcError {
+  const error = etcdError(failureNamesByRaftCode[failure]);
   return detail === undefined ? error : new GrpcError(error.code, `${error.message}: ${detail}`);
 }
 
-const failureNamesByRaftCode: Readonly<Record<RequestFailure, Cause>> = {
+const failureNamesByRaftCode: Readonly<Record<RequestFailure, FailureName>> = {
   E_RAFT_TIMEOUT: 'timedOut',
   E_RAFT_TIMEOUT_LEADER_FAILED: 'timedOutLeaderFailed',
   E_RAFT_TIMEOUT_CONNECTION_LOST: 'timedOutConnectionLost',

@@ -1,30 +1,30 @@
 // Streams the store as an etcd database file, which `etcdctl snapshot restore` accepts.
 import type { SnapshotResponse } from '@corral/etcd3';
 import { storageVersion } from '../../../config/version.js';
-import type { Client, OpenStream } from './calls.js';
-import { databaseOf } from '../machine/snapshot-file.js';
+import type { StreamClient, OpenStream } from './calls.js';
+import { buildDatabaseFile } from '../machine/snapshot-file.js';
 import type { V3Member } from './v3-member.js';
 
 export class SnapshotStream implements OpenStream<object> {
   readonly #member: V3Member;
-  readonly #client: Client<SnapshotResponse>;
+  readonly #client: StreamClient<SnapshotResponse>;
   #chunks: Iterator<Buffer> | undefined;
   #remainingBytes = 0;
   #startedAt = 0;
   #isDone = false;
 
-  constructor(member: V3Member, client: Client<SnapshotResponse>) {
+  constructor(member: V3Member, client: StreamClient<SnapshotResponse>) {
     this.#member = member;
     this.#client = client;
   }
 
-  take(): void {
+  receive(): void {
     if (this.#chunks !== undefined) return;
     this.#start().catch((error: unknown) => this.#client.fail(error));
   }
 
   /** Sends chunks until the client applies backpressure. */
-  goOn(): void {
+  resume(): void {
     while (!this.#isDone && this.#chunks !== undefined) {
       const next = this.#chunks.next();
       if (next.done === true) {
@@ -43,7 +43,7 @@ export class SnapshotStream implements OpenStream<object> {
     }
   }
 
-  closed(): void {
+  onClose(): void {
     this.#isDone = true;
   }
 
@@ -52,9 +52,9 @@ export class SnapshotStream implements OpenStream<object> {
     this.#startedAt = times.now();
     const { appliedIndex, term: appliedTerm } = backend.raft;
     const pause = (): Promise<void> => this.#member.pause();
-    const file = await databaseOf(machine, { appliedIndex, appliedTerm }, pause);
+    const file = await buildDatabaseFile(machine, { appliedIndex, appliedTerm }, pause);
     this.#remainingBytes = file.databaseBytes;
     this.#chunks = file.chunks();
-    this.goOn();
+    this.resume();
   }
 }

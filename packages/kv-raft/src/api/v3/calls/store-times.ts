@@ -1,19 +1,19 @@
 // Latency metrics for store operations, and a count of slow ones, under etcd's metric names.
-import { Counter, Durations, doublingBounds } from '@corral/kit';
+import { Counter, DurationHistogram, exponentialBuckets } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import type { LeaseGrantResponse, Result } from '@corral/mvcc';
 import { commandType } from '../machine/commands.js';
 
 /** 0.1 ms to 52 s. */
-const operationBuckets = doublingBounds(0.0001, 20);
+const operationBuckets = exponentialBuckets(0.0001, 20);
 /** 10 ms to 164 s. */
-const hashBuckets = doublingBounds(0.01, 15);
+const hashBuckets = exponentialBuckets(0.01, 15);
 /** 0.1 s to 410 s. */
-const defragmentationBuckets = doublingBounds(0.1, 13);
+const defragmentationBuckets = exponentialBuckets(0.1, 13);
 /** 10 ms to 655 s. */
-const snapshotBuckets = doublingBounds(0.01, 17);
+const snapshotBuckets = exponentialBuckets(0.01, 17);
 /** 1 s to three months. */
-const leaseTtlBuckets = doublingBounds(1, 24);
+const leaseTtlBuckets = exponentialBuckets(1, 24);
 
 /** The commands that etcd names differently. */
 const etcdOperationNames: Readonly<Record<string, string>> = {
@@ -21,7 +21,11 @@ const etcdOperationNames: Readonly<Record<string, string>> = {
   leaseExpire: 'LeaseRevoke',
 };
 
-type Operation = { readonly name: string; readonly done: string; readonly failed: string };
+type Operation = {
+  readonly name: string;
+  readonly successLabels: string;
+  readonly failureLabels: string;
+};
 
 /** Keyed by command type. The labels are precomputed, because every command needs them. */
 const operations: ReadonlyMap<number, Operation> = new Map(
@@ -30,32 +34,38 @@ const operations: ReadonlyMap<number, Operation> = new Map(
     const defaultName = `${isAuthCommand ? 'Auth' : ''}${commandName.slice(0, 1).toUpperCase()}${commandName.slice(1)}`;
     const name = etcdOperationNames[commandName] ?? defaultName;
     const labels = (success: boolean): string => `op="${name}",success="${success}",version="v3"`;
-    return [type, { name, done: labels(true), failed: labels(false) }];
+    return [type, { name, successLabels: labels(true), failureLabels: labels(false) }];
   }),
 );
 
 export class StoreTimes {
-  readonly hashes = new Durations(hashBuckets, 'etcd_mvcc_hash_duration_seconds').fromZero();
-  readonly hashesOfRevisions = new Durations(
+  readonly hashes = new DurationHistogram(
+    hashBuckets,
+    'etcd_mvcc_hash_duration_seconds',
+  ).fromZero();
+  readonly revisionHashes = new DurationHistogram(
     hashBuckets,
     'etcd_mvcc_hash_rev_duration_seconds',
   ).fromZero();
-  readonly defragmentations = new Durations(
+  readonly defragmentations = new DurationHistogram(
     defragmentationBuckets,
     'etcd_disk_backend_defrag_duration_seconds',
   ).fromZero();
   /** The number of defragmentations in progress. */
   defragmenting = 0;
   /** Measured from the request to the last byte sent. */
-  readonly snapshots = new Durations(
+  readonly snapshots = new DurationHistogram(
     snapshotBuckets,
     'etcd_disk_backend_snapshot_duration_seconds',
   ).fromZero();
   /** Called for each operation that exceeds the slow threshold. */
   onSlow: ((operation: string, tookMs: number) => void) | undefined;
-  readonly #applies = new Durations(operationBuckets, 'etcd_server_apply_duration_seconds');
-  readonly #ranges = new Durations(operationBuckets, 'etcd_server_range_duration_seconds');
-  readonly #leaseTtls = new Durations(leaseTtlBuckets, 'etcd_debugging_lease_ttl_total').fromZero();
+  readonly #applies = new DurationHistogram(operationBuckets, 'etcd_server_apply_duration_seconds');
+  readonly #ranges = new DurationHistogram(operationBuckets, 'etcd_server_range_duration_seconds');
+  readonly #leaseTtls = new DurationHistogram(
+    leaseTtlBuckets,
+    'etcd_debugging_lease_ttl_total',
+  ).fromZero();
   readonly #slowCount = new Counter('etcd_server_slow_apply_total').fromZero();
   readonly #clock: Pick<Clock, 'now'>;
   readonly #slowMs: number;
@@ -70,12 +80,12 @@ export class StoreTimes {
     return this.#clock.now();
   }
 
-  applied(type: number, result: Result<unknown, unknown>, startedAt: number): void {
+  recordApply(type: number, result: Result<unknown, unknown>, startedAt: number): void {
     const operation = operations.get(type);
     if (operation === undefined) return;
     const tookMs = this.#clock.now() - startedAt;
     const isSuccess = result.ok || result.error === 'compacted';
-    this.#applies.add(tookMs, isSuccess ? operation.done : operation.failed);
+    this.#applies.add(tookMs, isSuccess ? operation.successLabels : operation.failureLabels);
     if (tookMs > this.#slowMs) this.#reportSlow(operation.name, tookMs);
     if (type === commandType.leaseGrant && result.ok) {
       const { ttl } = result.response as LeaseGrantResponse;
@@ -84,13 +94,13 @@ export class StoreTimes {
   }
 
   /** The histogram covers only the read itself, but the slow check also includes the client's wait before it. */
-  ranged(isSuccess: boolean, requestedAt: number, startedAt: number): void {
+  recordRange(isSuccess: boolean, requestedAt: number, startedAt: number): void {
     const now = this.#clock.now();
     this.#ranges.add(now - startedAt, isSuccess ? 'success="true"' : 'success="false"');
     if (now - requestedAt > this.#slowMs) this.#reportSlow('read-only range', now - requestedAt);
   }
 
-  transacted(startedAt: number): void {
+  recordReadOnlyTxn(startedAt: number): void {
     const tookMs = this.#clock.now() - startedAt;
     if (tookMs > this.#slowMs) this.#reportSlow('read-only txn', tookMs);
   }
@@ -102,7 +112,7 @@ export class StoreTimes {
       this.#slowCount,
       this.#leaseTtls,
       this.hashes,
-      this.hashesOfRevisions,
+      this.revisionHashes,
       this.defragmentations,
       this.snapshots,
     ].flatMap((metric) => metric.render());
@@ -115,7 +125,7 @@ export class StoreTimes {
 }
 
 /** Logs at most one line per second, because slow requests come in bursts. */
-export function logOfSlow(
+export function createSlowRequestLogger(
   logger: Pick<Logger, 'warn'>,
   clock: Pick<Clock, 'now'>,
 ): NonNullable<StoreTimes['onSlow']> {

@@ -7,13 +7,13 @@ import type { V3Command } from '../../../disk/request-codec.js';
 import { Callers } from './callers.js';
 import type { Caller } from './callers.js';
 import type { WebTokens } from './web-tokens.js';
-import { asked } from '../machine/commands.js';
+import { wrapWithSender } from '../machine/commands.js';
 import { V3Counts } from './counts.js';
 import { StoreTimes } from './store-times.js';
 import { defaultV3Limits } from '../../../config/limits.js';
 import type { V3Limits } from '../../../config/limits.js';
-import { raftRefusal, refusal } from './refusals.js';
-import type { Cause } from './refusals.js';
+import { raftError, etcdError } from './refusals.js';
+import type { FailureName } from './refusals.js';
 import type { V3Machine } from '../machine/v3-machine.js';
 
 /** The size of an empty etcd database. Clients expect a nonzero size. */
@@ -28,7 +28,7 @@ const capabilityTimeoutMs = 5_000;
 type StoreResponse = { readonly header: { readonly revision: number } | undefined };
 type WithHeader<Response> = Omit<Response, 'header'> & { readonly header: ResponseHeader };
 /** A response, which is wrapped in a promise only if it is not available at once. */
-export type Answer<Response> = WithHeader<Response> | Promise<WithHeader<Response>>;
+export type CallResult<Response> = WithHeader<Response> | Promise<WithHeader<Response>>;
 
 export class V3Member {
   readonly machine: V3Machine;
@@ -53,11 +53,11 @@ export class V3Member {
     this.times = new StoreTimes(clock, this.limits.slowMs);
     this.backend = backend;
     this.machine = machine;
-    this.id = idOf(backend.memberId);
-    this.#clusterId = idOf(backend.clusterId);
+    this.id = parseHexId(backend.memberId);
+    this.#clusterId = parseHexId(backend.clusterId);
     machine.onApplied = (command, result, startedAt) => {
-      this.counts.applied(command, result);
-      this.times.applied(command.type, result, startedAt);
+      this.counts.recordApplied(command, result);
+      this.times.recordApply(command.type, result, startedAt);
     };
     const log = {
       appliedIndex: () => backend.raft.appliedIndex,
@@ -81,39 +81,45 @@ export class V3Member {
     bytes: Uint8Array,
     caller: Caller,
   ): Promise<WithHeader<Response>> {
-    if (bytes.length > this.limits.requestBytes) throw refusal('requestTooLarge');
+    if (bytes.length > this.limits.requestBytes) throw etcdError('requestTooLarge');
     const command = { type, bytes };
     const { enabled } = this.machine.auth;
-    const proposal = enabled ? asked(this.callers.askerOf(caller), command) : command;
-    return this.answer((await this.#replicate(proposal)) as Result<Response, Cause>);
+    const proposal = enabled ? wrapWithSender(this.callers.authenticate(caller), command) : command;
+    return this.toResponse((await this.#replicate(proposal)) as Result<Response, FailureName>);
   }
 
   /**
    * Proposes a command that requires root. It always carries its sender, even if auth is not yet
    * enabled on this member.
    */
-  async manage<Response>(type: number, bytes: Uint8Array, caller: Caller): Promise<Response> {
-    if (bytes.length > this.limits.requestBytes) throw refusal('requestTooLarge');
-    const command = asked(this.callers.askerOf(caller), { type, bytes });
+  async proposeAsAdmin<Response>(
+    type: number,
+    bytes: Uint8Array,
+    caller: Caller,
+  ): Promise<Response> {
+    if (bytes.length > this.limits.requestBytes) throw etcdError('requestTooLarge');
+    const command = wrapWithSender(this.callers.authenticate(caller), { type, bytes });
     return this.propose(command.type, command.bytes);
   }
 
   /** Proposes a command on behalf of the member itself. */
   async propose<Response>(type: number, bytes: Uint8Array): Promise<Response> {
-    const result = (await this.#replicate({ type, bytes })) as Result<Response, Cause>;
-    if (!result.ok) throw refusal(result.error);
+    const result = (await this.#replicate({ type, bytes })) as Result<Response, FailureName>;
+    if (!result.ok) throw etcdError(result.error);
     return result.response;
   }
 
   /** A read barrier. Resolves once the store reflects every write that was acknowledged before the call. */
   async catchUp(): Promise<void> {
     const outcome = await this.backend.readBarrierV3();
-    if (!outcome.ok) throw raftRefusal(outcome.failure);
+    if (!outcome.ok) throw raftError(outcome.failure);
   }
 
   /** Adds this member's header to a store result, or throws its error. */
-  answer<Response extends StoreResponse>(result: Result<Response, Cause>): WithHeader<Response> {
-    if (!result.ok) throw refusal(result.error);
+  toResponse<Response extends StoreResponse>(
+    result: Result<Response, FailureName>,
+  ): WithHeader<Response> {
+    if (!result.ok) throw etcdError(result.error);
     const { response } = result;
     return { ...response, header: this.header(response.header?.revision ?? 0) };
   }
@@ -141,7 +147,7 @@ export class V3Member {
       await this.#clock.sleep(retryIntervalMs);
       outcome = await this.backend.writeV3({ type, bytes: bytesCopy });
     }
-    if (!outcome.ok) throw raftRefusal(outcome.failure, outcome.message);
+    if (!outcome.ok) throw raftError(outcome.failure, outcome.message);
     return outcome.answer;
   }
 }
@@ -151,6 +157,6 @@ function isNotCapable(outcome: ProposalOutcome): boolean {
 }
 
 /** Converts an ID from hex, which the rest of the member uses, to v3's numeric form. */
-export function idOf(hex: string): bigint {
+export function parseHexId(hex: string): bigint {
   return BigInt(`0x${hex}`);
 }

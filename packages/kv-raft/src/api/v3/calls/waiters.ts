@@ -8,7 +8,7 @@ export class Waiters {
   #finalError: GrpcError | undefined;
 
   /** Returns a function that unregisters the waiter. */
-  join(waiter: Waiter): () => void {
+  register(waiter: Waiter): () => void {
     this.#waiters.add(waiter);
     // Clients reopen a lost stream at once, even while this member is stopping.
     if (this.#finalError !== undefined) queueMicrotask(() => this.#fail(waiter));

@@ -3,10 +3,10 @@
 import type { WatchCreateRequest, WatchRequest, WatchResponse } from '@corral/etcd3';
 import { GrpcError } from '@corral/grpc';
 import { checkWatch } from '@corral/mvcc';
-import type { Event, WatchReading, Watcher } from '@corral/mvcc';
+import type { Event, WatchReadResult, Watcher } from '@corral/mvcc';
 import type { Caller } from './callers.js';
-import type { Client, OpenStream } from './calls.js';
-import { refusal, refuse, textInGo } from './refusals.js';
+import type { StreamClient, OpenStream } from './calls.js';
+import { etcdError, throwIfRejected, formatGoError } from './refusals.js';
 import { whenDone } from '../machine/scheduler.js';
 import type { V3Member } from './v3-member.js';
 
@@ -20,16 +20,16 @@ type Watch = {
   readonly request: WatchCreateRequest;
   readonly watcher: Watcher;
   /** True if the watch has had no event since the last progress interval. */
-  isQuiet: boolean;
+  isIdle: boolean;
   /** True while the watch is reading from the history, one step per event-loop iteration. */
   isReading: boolean;
 };
 
-type Response = Parameters<Client<WatchResponse>['send']>[0];
+type Response = Parameters<StreamClient<WatchResponse>['send']>[0];
 
 export class WatchStream implements OpenStream<WatchRequest> {
   readonly #member: V3Member;
-  readonly #client: Client<WatchResponse>;
+  readonly #client: StreamClient<WatchResponse>;
   readonly #caller: Caller;
   readonly #onClosed: () => void;
   readonly #watches = new Map<number, Watch>();
@@ -42,7 +42,7 @@ export class WatchStream implements OpenStream<WatchRequest> {
 
   constructor(
     member: V3Member,
-    client: Client<WatchResponse>,
+    client: StreamClient<WatchResponse>,
     caller: Caller,
     onClosed: () => void,
   ) {
@@ -60,19 +60,19 @@ export class WatchStream implements OpenStream<WatchRequest> {
     return this.#pendingEvents;
   }
 
-  take({ createRequest, cancelRequest, progressRequest }: WatchRequest): void {
+  receive({ createRequest, cancelRequest, progressRequest }: WatchRequest): void {
     if (createRequest !== undefined) this.#create(createRequest);
     else if (cancelRequest !== undefined) this.#cancel(cancelRequest.watchId);
     else if (progressRequest !== undefined) this.#sendProgress();
   }
 
-  goOn(): void {
+  resume(): void {
     this.#isBlocked = false;
     this.#flushQueue();
     for (const watch of this.#watches.values()) this.#catchUp(watch);
   }
 
-  closed(): void {
+  onClose(): void {
     for (const { watcher } of this.#watches.values()) watcher.close();
     this.#watches.clear();
     this.#queue = [];
@@ -82,18 +82,18 @@ export class WatchStream implements OpenStream<WatchRequest> {
 
   fail(error: unknown): void {
     this.#client.fail(error);
-    this.closed();
+    this.onClose();
   }
 
   /** Sends a progress notification to each watch that requested them and has had no event since the last call. */
-  tellQuiet(): void {
+  notifyIdleWatches(): void {
     for (const watch of this.#watches.values()) {
       const isUpToDate =
         !watch.watcher.isBehind && !this.#isBlocked && this.#hasReachedStart(watch);
-      if (watch.isQuiet && watch.request.progressNotify && isUpToDate) {
+      if (watch.isIdle && watch.request.progressNotify && isUpToDate) {
         this.#send({ watchId: watch.id });
       }
-      watch.isQuiet = true;
+      watch.isIdle = true;
     }
   }
 
@@ -101,7 +101,7 @@ export class WatchStream implements OpenStream<WatchRequest> {
     const reason = this.#validate(request);
     const id = reason === undefined ? this.#assignId(request.watchId) : undefined;
     if (id === undefined) {
-      const cancelReason = reason ?? refusal('duplicateWatchId').message;
+      const cancelReason = reason ?? etcdError('duplicateWatchId').message;
       this.#send({ watchId: noWatchId, created: true, canceled: true, cancelReason });
       return;
     }
@@ -111,24 +111,24 @@ export class WatchStream implements OpenStream<WatchRequest> {
       // This is called during a write, which must not wait for watchers to catch up.
       onBehind: () => this.#scheduleCatchUp(watch),
     });
-    const watch: Watch = { id, request, watcher, isQuiet: true, isReading: false };
+    const watch: Watch = { id, request, watcher, isIdle: true, isReading: false };
     this.#watches.set(id, watch);
     if (this.#isBlocked) watcher.pause();
     else this.#catchUp(watch);
   }
 
   #validate(request: WatchCreateRequest): string | undefined {
-    if (request.startRevision < 0) return refusal('compacted').message;
+    if (request.startRevision < 0) return etcdError('compacted').message;
     const { callers, machine } = this.#member;
     try {
       // An empty key means the smallest possible key.
       const keys = request.key === '' ? { ...request, key: '\0' } : request;
-      refuse(machine.access.refusalOfRange(callers.askerOf(this.#caller), keys));
+      throwIfRejected(machine.access.refusalOfRange(callers.authenticate(this.#caller), keys));
     } catch (error) {
-      if (error instanceof GrpcError) return textInGo(error);
+      if (error instanceof GrpcError) return formatGoError(error);
       throw error;
     }
-    return checkWatch(request) === undefined ? undefined : refusal('emptyRange').message;
+    return checkWatch(request) === undefined ? undefined : etcdError('emptyRange').message;
   }
 
   /** Returns undefined if the requested ID is in use or reserved. */
@@ -195,7 +195,7 @@ export class WatchStream implements OpenStream<WatchRequest> {
     void this.#member.machine.scheduler.next().then(() => this.#catchUp(watch));
   }
 
-  #handleReading(watch: Watch, reading: WatchReading): void {
+  #handleReading(watch: Watch, reading: WatchReadResult): void {
     // The watch may have been canceled while the read was yielding.
     if (this.#watches.get(watch.id) !== watch) return;
     if (reading.kind === 'compacted') {
@@ -209,7 +209,7 @@ export class WatchStream implements OpenStream<WatchRequest> {
   }
 
   #sendEvents(watch: Watch, events: readonly Event[], revision: number): void {
-    watch.isQuiet = false;
+    watch.isIdle = false;
     this.#pendingEvents += events.length;
     const response = { header: this.#member.header(revision), watchId: watch.id };
     if (watch.request.fragment) {

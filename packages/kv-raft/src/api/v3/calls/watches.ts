@@ -5,13 +5,13 @@ import type { WatchResponse } from '@corral/etcd3';
 import { GrpcError, grpcStatus } from '@corral/grpc';
 import type { Clock } from '@corral/kit';
 import type { Caller } from './callers.js';
-import type { Client } from './calls.js';
-import { refusal } from './refusals.js';
+import type { StreamClient } from './calls.js';
+import { etcdError } from './refusals.js';
 import type { V3Member } from './v3-member.js';
 import { Waiters } from './waiters.js';
 import { WatchStream } from './watch-call.js';
 
-export type WatchFigures = {
+export type WatchStats = {
   readonly streams: number;
   readonly watchers: number;
   /** Watchers that are still catching up from the history. */
@@ -38,17 +38,17 @@ export class Watches {
     ];
   }
 
-  open(client: Client<WatchResponse>, caller: Caller): WatchStream {
+  open(client: StreamClient<WatchResponse>, caller: Caller): WatchStream {
     const stream: WatchStream = new WatchStream(this.#member, client, caller, () => {
       this.#streams.delete(stream);
       unregister();
     });
     this.#streams.add(stream);
-    const unregister = this.#waiters.join(stream);
+    const unregister = this.#waiters.register(stream);
     return stream;
   }
 
-  get figures(): WatchFigures {
+  get stats(): WatchStats {
     const watchers = [...this.#streams].flatMap((stream) => stream.watchers);
     const pending = [...this.#streams].map(({ pendingEvents }) => pendingEvents);
     const slow = watchers.filter(({ isBehind }) => isBehind);
@@ -61,19 +61,19 @@ export class Watches {
   }
 
   /** Registers another call that waits for events. Returns a function that unregisters it. */
-  join(waiter: Parameters<Waiters['join']>[0]): () => void {
-    return this.#waiters.join(waiter);
+  register(waiter: Parameters<Waiters['register']>[0]): () => void {
+    return this.#waiters.register(waiter);
   }
 
   close(): void {
     for (const timer of this.#timers) timer.cancel();
     // With etcd's failover, clients just lose their connections and get no error.
     const { failover } = this.#member.backend;
-    if (failover === 'quick') this.#waiters.end(refusal('serverStopped'));
+    if (failover === 'quick') this.#waiters.end(etcdError('serverStopped'));
   }
 
   #notifyIdleWatches(): void {
-    for (const stream of this.#streams) stream.tellQuiet();
+    for (const stream of this.#streams) stream.notifyIdleWatches();
   }
 
   #checkLeader(): void {

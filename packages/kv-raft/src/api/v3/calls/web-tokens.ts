@@ -13,7 +13,7 @@ import type { KeyObject } from 'node:crypto';
 import { CodedError, errorMessage, readLimitedSync } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import { GrpcError, grpcStatus } from '@corral/grpc';
-import type { Asker } from '@corral/mvcc';
+import type { Requester } from '@corral/mvcc';
 import type { WebTokenOptions } from '../../../config/auth-token.js';
 
 export class WebTokenError extends CodedError<'E_AUTH_TOKEN_KEY'> {}
@@ -21,7 +21,7 @@ export class WebTokenError extends CodedError<'E_AUTH_TOKEN_KEY'> {}
 type Signer = {
   /** Undefined if there is no private key. */
   readonly sign: ((text: string) => Buffer) | undefined;
-  readonly isSigned: (text: string, signature: Buffer) => boolean;
+  readonly verify: (text: string, signature: Buffer) => boolean;
 };
 
 export class WebTokens {
@@ -39,7 +39,7 @@ export class WebTokens {
   }
 
   /** Throws a `GrpcError` if only a public key is configured. */
-  issue({ name, revision }: Asker): string {
+  issue({ name, revision }: Requester): string {
     if (this.#signer.sign === undefined) {
       const reason = 'auth: token signing attempted with verify-only key';
       throw new GrpcError(grpcStatus.unknown, reason);
@@ -50,12 +50,12 @@ export class WebTokens {
   }
 
   /** Verifies a token. Returns its user and the auth revision at login, or undefined if the token is invalid. */
-  read(token: string): Asker | undefined {
+  read(token: string): Requester | undefined {
     const [header = '', claims = '', signature, ...rest] = token.split('.');
     if (signature === undefined || rest.length > 0) return undefined;
     const { alg } = decode(header);
     if (alg !== decode(this.#encodedHeader)['alg']) return undefined;
-    if (!this.#signer.isSigned(`${header}.${claims}`, Buffer.from(signature, 'base64url'))) {
+    if (!this.#signer.verify(`${header}.${claims}`, Buffer.from(signature, 'base64url'))) {
       return undefined;
     }
     const { username, revision, exp, nbf } = decode(claims);
@@ -91,7 +91,7 @@ function createSigner(options: WebTokenOptions): Signer {
       const expected = mac(text);
       return expected.length === signature.length && timingSafeEqual(expected, signature);
     };
-    return { sign: mac, isSigned: verifyMac };
+    return { sign: mac, verify: verifyMac };
   }
   const signingKey = privateKey && readKey('priv-key', privateKey, (pem) => createPrivateKey(pem));
   const configuredPublicKey =
@@ -106,7 +106,7 @@ function createSigner(options: WebTokenOptions): Signer {
     // Ed25519 has a built-in hash, so no algorithm is passed.
     return {
       sign: signingKey ? (text) => sign(null, Buffer.from(text), signingKey) : undefined,
-      isSigned: (text, signature) => verify(null, Buffer.from(text), verificationKey, signature),
+      verify: (text, signature) => verify(null, Buffer.from(text), verificationKey, signature),
     };
   }
   const pss = { padding: constants.RSA_PKCS1_PSS_PADDING };
@@ -127,7 +127,7 @@ function createSigner(options: WebTokenOptions): Signer {
             saltLength: saltLength.sign,
           })
       : undefined,
-    isSigned: (text, signature) =>
+    verify: (text, signature) =>
       verify(
         hash,
         Buffer.from(text),

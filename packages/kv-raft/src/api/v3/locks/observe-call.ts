@@ -3,14 +3,14 @@
 import type { LeaderResponse } from '@corral/etcd3';
 import type { Watcher } from '@corral/mvcc';
 import type { Caller } from '../calls/callers.js';
-import type { Client, OpenStream } from '../calls/calls.js';
-import { refuse } from '../calls/refusals.js';
-import { oldest, rangeOf } from './queue.js';
-import type { QueueParts } from './queue.js';
+import type { StreamClient, OpenStream } from '../calls/calls.js';
+import { throwIfRejected } from '../calls/refusals.js';
+import { oldestKeyRequest, queueRange } from './queue.js';
+import type { QueueDependencies } from './queue.js';
 
 export class ObserveStream implements OpenStream<{ readonly name: string }> {
-  readonly #dependencies: QueueParts;
-  readonly #client: Client<LeaderResponse>;
+  readonly #dependencies: QueueDependencies;
+  readonly #client: StreamClient<LeaderResponse>;
   readonly #caller: Caller;
   readonly #unregister: () => void;
   #name = '';
@@ -20,24 +20,28 @@ export class ObserveStream implements OpenStream<{ readonly name: string }> {
   #isBlocked = false;
   #isClosed = false;
 
-  constructor(dependencies: QueueParts, client: Client<LeaderResponse>, caller: Caller) {
+  constructor(
+    dependencies: QueueDependencies,
+    client: StreamClient<LeaderResponse>,
+    caller: Caller,
+  ) {
     this.#dependencies = dependencies;
     this.#client = client;
     this.#caller = caller;
-    this.#unregister = dependencies.watches.join({ fail: (error) => this.#fail(error) });
+    this.#unregister = dependencies.watches.register({ fail: (error) => this.#fail(error) });
   }
 
-  take({ name }: { readonly name: string }): void {
+  receive({ name }: { readonly name: string }): void {
     this.#name = name;
     this.#start().catch((error: unknown) => this.#fail(error));
   }
 
-  goOn(): void {
+  resume(): void {
     this.#isBlocked = false;
     this.#sendLeader();
   }
 
-  closed(): void {
+  onClose(): void {
     this.#isClosed = true;
     this.#unregister();
     this.#watcher?.close();
@@ -47,8 +51,8 @@ export class ObserveStream implements OpenStream<{ readonly name: string }> {
     const { member } = this.#dependencies;
     await member.catchUp();
     if (this.#isClosed) return;
-    const requester = member.callers.askerOf(this.#caller);
-    refuse(member.machine.access.refusalOfRange(requester, rangeOf(this.#name)));
+    const requester = member.callers.authenticate(this.#caller);
+    throwIfRejected(member.machine.access.refusalOfRange(requester, queueRange(this.#name)));
     this.#watch();
   }
 
@@ -59,7 +63,7 @@ export class ObserveStream implements OpenStream<{ readonly name: string }> {
   #watch(): void {
     this.#watcher?.close();
     this.#watcher = this.#dependencies.member.machine.store.watch(
-      { ...rangeOf(this.#name), startRevision: 0, filters: [], prevKv: false },
+      { ...queueRange(this.#name), startRevision: 0, filters: [], prevKv: false },
       { onEvents: () => this.#sendLeader(), onBehind: () => this.#watch() },
     );
     this.#sendLeader();
@@ -68,7 +72,7 @@ export class ObserveStream implements OpenStream<{ readonly name: string }> {
   #sendLeader(): void {
     const { member } = this.#dependencies;
     const { store } = member.machine;
-    const result = store.range(oldest(this.#name));
+    const result = store.range(oldestKeyRequest(this.#name));
     const kv = result.ok ? result.response.kvs[0] : undefined;
     if (this.#isBlocked || kv === undefined || kv.modRevision === this.#lastSentRevision) return;
     this.#lastSentRevision = kv.modRevision;
@@ -77,6 +81,6 @@ export class ObserveStream implements OpenStream<{ readonly name: string }> {
 
   #fail(error: unknown): void {
     this.#client.fail(error);
-    this.closed();
+    this.onClose();
   }
 }

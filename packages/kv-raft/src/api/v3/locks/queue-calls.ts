@@ -4,14 +4,14 @@ import type { LeaderKey } from '@corral/etcd3';
 import { GrpcError, grpcStatus } from '@corral/grpc';
 import type { Caller } from '../calls/callers.js';
 import type { UnaryCall, UnaryCalls } from '../calls/calls.js';
-import { isStill, oldest, WaitingClient } from './queue.js';
-import type { Queue, QueueParts } from './queue.js';
+import { createdAtCompare, oldestKeyRequest, WaitingClient } from './queue.js';
+import type { Queue, QueueDependencies } from './queue.js';
 
-export function lockCalls({ member, kv }: QueueParts, queue: Queue) {
+export function lockCalls({ member, kv }: QueueDependencies, queue: Queue) {
   return withUnknownCodes({
     async lock({ name, lease }, _bytes, caller) {
       const client = new WaitingClient(caller);
-      const { place: entry, isHeld } = await queue.enter(name, lease, '', caller);
+      const { entry, isHeld } = await queue.enter(name, lease, '', caller);
       if (!isHeld && !(await queue.wait(name, entry, client))) {
         throw new GrpcError(grpcStatus.unknown, 'mutex: session is expired');
       }
@@ -26,11 +26,15 @@ export function lockCalls({ member, kv }: QueueParts, queue: Queue) {
   } satisfies UnaryCalls);
 }
 
-export function electionCalls({ kv }: QueueParts, queue: Queue) {
+export function electionCalls({ kv }: QueueDependencies, queue: Queue) {
   /** Sets the value only if the candidate's key still exists, whether it leads or is waiting. */
   const proclaim = async ({ key, rev, lease }: LeaderKey, value: string, caller: Caller) => {
     const requestPut = { key, value, lease, prevKv: false, ignoreValue: false, ignoreLease: false };
-    const request = { compare: [isStill(key, rev)], success: [{ requestPut }], failure: [] };
+    const request = {
+      compare: [createdAtCompare(key, rev)],
+      success: [{ requestPut }],
+      failure: [],
+    };
     const { succeeded, header } = await queue.txn(request, caller);
     if (!succeeded) throw unknownError('election: not leader');
     return { header };
@@ -38,12 +42,7 @@ export function electionCalls({ kv }: QueueParts, queue: Queue) {
   return withUnknownCodes({
     async campaign({ name, lease, value }, _bytes, caller) {
       const client = new WaitingClient(caller);
-      const {
-        place: entry,
-        before: existing,
-        isHeld,
-        header,
-      } = await queue.enter(name, lease, value, caller);
+      const { entry, existing, isHeld, header } = await queue.enter(name, lease, value, caller);
       const leader = { name, ...entry };
       if (existing !== undefined && existing.value !== value) await proclaim(leader, value, caller);
       if (!isHeld && !(await queue.wait(name, entry, client))) {
@@ -56,7 +55,7 @@ export function electionCalls({ kv }: QueueParts, queue: Queue) {
       return proclaim(leader, value, caller);
     },
     async leader({ name }, _bytes, caller) {
-      const { header, kvs } = await kv.range(oldest(name), new Uint8Array(0), caller);
+      const { header, kvs } = await kv.range(oldestKeyRequest(name), new Uint8Array(0), caller);
       if (kvs[0] === undefined) throw unknownError('election: no leader');
       return { header, kv: kvs[0] };
     },

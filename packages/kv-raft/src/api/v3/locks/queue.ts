@@ -6,7 +6,7 @@ import type { KeyValue, TxnRequest } from '@corral/mvcc';
 import type { Caller } from '../calls/callers.js';
 import type { kvCalls } from '../calls/kv-calls.js';
 import type { leaseCalls } from '../calls/lease-calls.js';
-import { refusal } from '../calls/refusals.js';
+import { etcdError } from '../calls/refusals.js';
 import type { V3Member } from '../calls/v3-member.js';
 import type { Watches } from '../calls/watches.js';
 
@@ -16,7 +16,7 @@ const noBytes = new Uint8Array(0);
 
 export type QueueEntry = { readonly key: string; readonly rev: number; readonly lease: bigint };
 
-export type QueueParts = {
+export type QueueDependencies = {
   readonly member: V3Member;
   readonly kv: ReturnType<typeof kvCalls>;
   readonly leases: ReturnType<typeof leaseCalls>;
@@ -24,9 +24,9 @@ export type QueueParts = {
 };
 
 export class Queue {
-  readonly #dependencies: QueueParts;
+  readonly #dependencies: QueueDependencies;
 
-  constructor(dependencies: QueueParts) {
+  constructor(dependencies: QueueDependencies) {
     this.#dependencies = dependencies;
   }
 
@@ -38,7 +38,7 @@ export class Queue {
     const lease = requestedLease === 0n ? await this.#grantLease(caller) : requestedLease;
     // Like Go, format a negative ID as hex with a minus sign.
     const key = `${name}/${lease.toString(16)}`;
-    const readFirst = { requestRange: oldest(name) };
+    const readFirst = { requestRange: oldestKeyRequest(name) };
     const txn = await this.txn(
       {
         compare: [{ ...equalCompare, target: compareTargets.create, key }],
@@ -51,7 +51,7 @@ export class Queue {
     const rev = existing?.createRevision ?? txn.header.revision;
     // The client already holds the lock, and canceling this call must not release it.
     const isHeld = existing !== undefined && leader?.key === key;
-    return { place: { key, rev, lease }, before: existing, isHeld, header: txn.header };
+    return { entry: { key, rev, lease }, existing, isHeld, header: txn.header };
   }
 
   /**
@@ -62,7 +62,7 @@ export class Queue {
   async wait(name: string, entry: QueueEntry, client: WaitingClient): Promise<boolean> {
     const predecessorOptions = { sortOrder: sortOrders.descend, maxCreateRevision: entry.rev - 1 };
     while (!client.isGone && this.#exists(entry)) {
-      const predecessor = this.#readFirst({ ...oldest(name), ...predecessorOptions });
+      const predecessor = this.#readFirst({ ...oldestKeyRequest(name), ...predecessorOptions });
       if (predecessor === undefined) break;
       await this.#waitForChange([predecessor.key, entry.key], client);
     }
@@ -70,13 +70,13 @@ export class Queue {
     if (!client.isGone) await this.#dependencies.member.catchUp();
     if (!client.isGone) return this.#exists(entry);
     await this.leave(entry, client.caller);
-    throw refusal('requestCanceled');
+    throw etcdError('requestCanceled');
   }
 
   /** Deletes an entry, unless its key has been re-created since. */
   leave({ key, rev }: QueueEntry, caller: Caller) {
     const request = {
-      compare: [isStill(key, rev)],
+      compare: [createdAtCompare(key, rev)],
       success: [{ requestDeleteRange: { key, rangeEnd: '', prevKv: false } }],
       failure: [],
     };
@@ -105,7 +105,7 @@ export class Queue {
       const watchers = keys.map((key) =>
         member.machine.store.watch({ ...watchOptions, key }, callbacks),
       );
-      const unregister = watches.join({ fail: (error) => finish(() => reject(error)) });
+      const unregister = watches.register({ fail: (error) => finish(() => reject(error)) });
       client.onGone = () => finish(resolve);
       const finish = (settle: () => void): void => {
         client.onGone = undefined;
@@ -155,17 +155,17 @@ const equalCompare = {
 };
 
 /** The key range of a queue's entries. '0' is the character after '/'. */
-export function rangeOf(name: string): { readonly key: string; readonly rangeEnd: string } {
+export function queueRange(name: string): { readonly key: string; readonly rangeEnd: string } {
   return { key: `${name}/`, rangeEnd: `${name}0` };
 }
 
 /** A range request for the first entry of a queue. */
-export function oldest(name: string) {
+export function oldestKeyRequest(name: string) {
   const sort = { sortOrder: sortOrders.ascend, sortTarget: 2, limit: 1 };
-  return { ...defaultRange, ...rangeOf(name), ...sort };
+  return { ...defaultRange, ...queueRange(name), ...sort };
 }
 
-export function isStill(key: string, rev: number) {
+export function createdAtCompare(key: string, rev: number) {
   return { ...equalCompare, target: compareTargets.create, key, createRevision: rev };
 }
 

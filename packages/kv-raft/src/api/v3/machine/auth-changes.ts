@@ -46,7 +46,7 @@ export const authChangeNames = Object.keys(changes) as readonly AuthChangeName[]
  * Returns a function that applies the command, or undefined if it is not an auth change. Only the
  * decoding can throw.
  */
-export function authChangeOf(
+export function decodeAuthChange(
   type: number,
   bytes: Uint8Array,
 ): ((context: AuthContext) => AuthError | undefined) | undefined {

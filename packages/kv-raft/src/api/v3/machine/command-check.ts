@@ -13,13 +13,13 @@ import {
 } from '@corral/etcd3';
 import { checkDeleteRange, checkLeaseGrant, checkPut, checkTxn } from '@corral/mvcc';
 import type { V3Command } from '../../../disk/request-codec.js';
-import { authChangeOf } from './auth-changes.js';
-import { commandType, readAsked } from './commands.js';
+import { decodeAuthChange } from './auth-changes.js';
+import { commandType, unwrapSender } from './commands.js';
 
-export function isCommand(command: V3Command): boolean {
+export function isValidCommand(command: V3Command): boolean {
   try {
-    const { type, bytes } = readAsked(command);
-    return checks.get(type)?.(bytes) ?? authChangeOf(type, bytes) !== undefined;
+    const { type, bytes } = unwrapSender(command);
+    return checks.get(type)?.(bytes) ?? decodeAuthChange(type, bytes) !== undefined;
   } catch (error) {
     if (error instanceof WireError) return false;
     throw error;

@@ -2,8 +2,8 @@
 // The member's internal commands are lists of 64-bit integers. With auth enabled, a command is
 // prefixed with its sender.
 import { WireError, requestHeader } from '@corral/etcd3';
-import { nobody } from '@corral/mvcc';
-import type { Asker } from '@corral/mvcc';
+import { anonymous } from '@corral/mvcc';
+import type { Requester } from '@corral/mvcc';
 import type { V3Command } from '../../../disk/request-codec.js';
 
 /** These numbers are stored in the log and must never change. */
@@ -23,7 +23,7 @@ export const commandType = {
   leaseExpire: 8,
   alarm: 9,
   /** Wraps another command together with its sender. */
-  asked: 10,
+  withSender: 10,
   /** A login whose password was verified. */
   authenticate: 11,
   authEnable: 12,
@@ -43,38 +43,41 @@ export const commandType = {
  * Wraps a command with its sender. Layout: the length of a RequestHeader, the header, the command's
  * type, and its bytes.
  */
-export function asked({ name, revision }: Asker, { type, bytes }: V3Command): V3Command {
+export function wrapWithSender(
+  { name, revision }: Requester,
+  { type, bytes }: V3Command,
+): V3Command {
   const header = requestHeader.encode({ username: name, authRevision: revision });
   const lengthPrefix = Buffer.alloc(4);
   lengthPrefix.writeUInt32BE(header.length);
   const wrapped = Buffer.concat([lengthPrefix, header, Buffer.from([type]), bytes]);
-  return { type: commandType.asked, bytes: wrapped };
+  return { type: commandType.withSender, bytes: wrapped };
 }
 
 type UnwrappedCommand = V3Command & {
-  readonly asker: Asker;
+  readonly requester: Requester;
   /**
    * True if the command names no sender. It comes from a member itself, or from a client of a
    * member on which auth was disabled.
    */
-  readonly isPlain: boolean;
+  readonly isAnonymous: boolean;
 };
 
-export function readAsked(command: V3Command): UnwrappedCommand {
+export function unwrapSender(command: V3Command): UnwrappedCommand {
   const { bytes } = command;
-  if (command.type !== commandType.asked) {
+  if (command.type !== commandType.withSender) {
     // Avoid a spread here. With more properties after one, V8 creates new hidden classes on each
     // call, which only a full GC frees.
-    return { asker: nobody, isPlain: true, type: command.type, bytes };
+    return { requester: anonymous, isAnonymous: true, type: command.type, bytes };
   }
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   const headerEnd = bytes.length < 4 ? Infinity : 4 + view.getUint32(0);
   const type = bytes[headerEnd];
-  if (type === undefined || type === commandType.asked) throw new WireError('no command');
+  if (type === undefined || type === commandType.withSender) throw new WireError('no command');
   const { username, authRevision } = requestHeader.decode(bytes.subarray(4, headerEnd));
   return {
-    asker: { name: username, revision: authRevision },
-    isPlain: false,
+    requester: { name: username, revision: authRevision },
+    isAnonymous: false,
     type,
     bytes: bytes.subarray(headerEnd + 1),
   };

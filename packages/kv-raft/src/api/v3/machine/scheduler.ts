@@ -44,9 +44,9 @@ export class Scheduler {
     try {
       await wait;
     } finally {
-      cancellation.forget();
+      cancellation.detach();
     }
-    if (cancellation.isOver) throw canceledError();
+    if (cancellation.isCanceled) throw canceledError();
     return start();
   }
 
@@ -69,12 +69,12 @@ export class Scheduler {
     try {
       for (;;) {
         await this.next();
-        if (cancellation.isOver) throw canceledError();
+        if (cancellation.isCanceled) throw canceledError();
         const step = steps.next();
         if (step.done === true) return step.value;
       }
     } finally {
-      cancellation.forget();
+      cancellation.detach();
       // Let the generator release whatever it holds.
       steps.return(undefined as never);
       this.#onFinished();
@@ -84,7 +84,7 @@ export class Scheduler {
 
 /** Records whether a client cancels, and still notifies the client's previous listener. */
 class CancellationListener {
-  isOver = false;
+  isCanceled = false;
   readonly #client: Cancelable | undefined;
   readonly #previousListener: Cancelable['onCancel'];
 
@@ -93,12 +93,12 @@ class CancellationListener {
     this.#previousListener = client?.onCancel;
     if (client === undefined) return;
     client.onCancel = () => {
-      this.isOver = true;
+      this.isCanceled = true;
       this.#previousListener?.();
     };
   }
 
-  forget(): void {
+  detach(): void {
     if (this.#client !== undefined) this.#client.onCancel = this.#previousListener;
   }
 }

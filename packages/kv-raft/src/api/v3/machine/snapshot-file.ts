@@ -15,7 +15,7 @@ type Content = Omit<DatabaseContent, 'progress'> & {
  * `progress` is the position in the Raft log, and `pause` yields to the event loop. `members` is
  * given only for a member's database, not for a snapshot.
  */
-export async function databaseOf(
+export async function buildDatabaseFile(
   machine: Pick<V3Machine, 'store' | 'auth' | 'scheduler'>,
   progress: { readonly appliedIndex: number; readonly appliedTerm: number },
   pause: () => Promise<void>,

@@ -5,7 +5,7 @@ import type { Clock } from '@corral/kit';
 /** The default of `--auth-token-ttl`. */
 export const defaultTokenTtlSeconds = 300;
 
-type Login = { readonly name: string; readonly end: number };
+type Login = { readonly name: string; readonly expiresAt: number };
 
 export class Tokens {
   readonly #clock: Clock;
@@ -20,20 +20,20 @@ export class Tokens {
 
   add(token: string, name: string): void {
     const now = this.#clock.now();
-    for (const [oldToken, { end: expiresAt }] of this.#logins) {
+    for (const [oldToken, { expiresAt }] of this.#logins) {
       if (expiresAt > now) break;
       this.#logins.delete(oldToken);
     }
-    this.#logins.set(token, { name, end: now + this.#ttlMs });
+    this.#logins.set(token, { name, expiresAt: now + this.#ttlMs });
   }
 
   /** Returns the token's user and resets its TTL. Returns undefined if the token is unknown or has expired. */
   use(token: string): string | undefined {
     const login = this.#logins.get(token);
     const now = this.#clock.now();
-    if (login === undefined || login.end <= now) return undefined;
+    if (login === undefined || login.expiresAt <= now) return undefined;
     this.#logins.delete(token);
-    this.#logins.set(token, { name: login.name, end: now + this.#ttlMs });
+    this.#logins.set(token, { name: login.name, expiresAt: now + this.#ttlMs });
     return login.name;
   }
 

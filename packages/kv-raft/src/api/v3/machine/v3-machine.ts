@@ -13,19 +13,19 @@ import {
   encodeAuthData,
 } from '@corral/etcd3';
 import type { Clock } from '@corral/kit';
-import { Access, AuthStore, MvccStore, refused } from '@corral/mvcc';
+import { Access, AuthStore, MvccStore, errorResult } from '@corral/mvcc';
 import type { AuthData, AuthError, LeaseGrantRequest, Result } from '@corral/mvcc';
 import type { Entry } from '@corral/raft';
 import type { SnapshotInProgress } from '@corral/store';
 import { LongCommand } from '../../../member/machine.js';
 import type { Machine } from '../../../member/machine.js';
-import { decodeV3Command, isRequest } from '../../../disk/request-codec.js';
+import { decodeV3Command, isValidRequest } from '../../../disk/request-codec.js';
 import type { V3Command } from '../../../disk/request-codec.js';
 import { Alarms } from './alarms.js';
-import { authChangeOf, logIn } from './auth-changes.js';
+import { decodeAuthChange, logIn } from './auth-changes.js';
 import { Tokens } from './tokens.js';
-import { isCommand } from './command-check.js';
-import { commandType, decodeNumbers, readAsked } from './commands.js';
+import { isValidCommand } from './command-check.js';
+import { commandType, decodeNumbers, unwrapSender } from './commands.js';
 import { LeaseTimes } from './lease-times.js';
 import { Scheduler } from './scheduler.js';
 
@@ -86,13 +86,13 @@ export class V3Machine implements Machine {
   }
 
   accepts(data: Uint8Array): boolean {
-    return isRequest(data) && isCommand(decodeV3Command(data));
+    return isValidRequest(data) && isValidCommand(decodeV3Command(data));
   }
 
   apply(entry: Entry): MachineResult | LongCommand {
     const startedAt = this.#clock.now();
     try {
-      const command = readAsked(decodeV3Command(entry.data));
+      const command = unwrapSender(decodeV3Command(entry.data));
       const result = this.#execute(command, entry);
       if (!('next' in result)) return this.#reportApplied(command, result, startedAt);
       const firstStep = result.next();
@@ -148,7 +148,7 @@ export class V3Machine implements Machine {
   }
 
   #execute(
-    { asker: requester, isPlain: isAnonymous, type, bytes }: ReturnType<typeof readAsked>,
+    { requester, isAnonymous, type, bytes }: ReturnType<typeof unwrapSender>,
     { index, term }: Entry,
   ): MachineResult | ApplySteps {
     const { store, access } = this;
@@ -204,10 +204,10 @@ export class V3Machine implements Machine {
       }
       case commandType.authenticate: {
         const login = logIn(this, bytes, index);
-        return 'error' in login ? refused(login.error) : { ok: true, response: login };
+        return 'error' in login ? errorResult(login.error) : { ok: true, response: login };
       }
       default: {
-        const change = authChangeOf(type, bytes);
+        const change = decodeAuthChange(type, bytes);
         if (change !== undefined) {
           return runIfAllowed(this.auth.refusalOfRoot(requester) ?? change(this), () =>
             this.#headerResult(),
@@ -283,7 +283,7 @@ function runIfAllowed<Outcome extends MachineResult | ApplySteps>(
   error: AuthError | undefined,
   run: () => Outcome,
 ): MachineResult | Outcome {
-  return error === undefined ? run() : refused(error);
+  return error === undefined ? run() : errorResult(error);
 }
 
 function* emptySnapshot(): Generator<Uint8Array> {

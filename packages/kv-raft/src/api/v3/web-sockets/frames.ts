@@ -3,7 +3,7 @@
 
 /** A decoded frame. Messages can be large, so they are delivered in chunks as the bytes arrive. */
 export type Frame =
-  | { readonly kind: 'message'; readonly part: Buffer; readonly isLast: boolean }
+  | { readonly kind: 'message'; readonly chunk: Buffer; readonly isLast: boolean }
   | { readonly kind: 'ping' | 'pong' | 'close'; readonly payload: Buffer };
 
 /** The client violated the WebSocket protocol. */
@@ -25,9 +25,9 @@ const noBytes = Buffer.alloc(0);
 type FrameHeader = {
   readonly opcode: number;
   readonly isFinal: boolean;
-  readonly bytes: number;
+  readonly payloadBytes: number;
   readonly mask: Buffer;
-  readonly length: number;
+  readonly headerBytes: number;
 };
 
 export class FrameReader {
@@ -46,23 +46,26 @@ export class FrameReader {
       if (this.#currentFrame === undefined) {
         const header = this.#readHeader(rest);
         const controlKind = header && controlKinds.get(header.opcode);
-        if (header === undefined || (controlKind && rest.length < header.length + header.bytes)) {
+        if (
+          header === undefined ||
+          (controlKind && rest.length < header.headerBytes + header.payloadBytes)
+        ) {
           this.#buffered = rest;
           return;
         }
-        rest = rest.subarray(header.length);
+        rest = rest.subarray(header.headerBytes);
         if (controlKind !== undefined) {
           yield {
             kind: controlKind,
-            payload: unmask(rest.subarray(0, header.bytes), header.mask, 0),
+            payload: unmask(rest.subarray(0, header.payloadBytes), header.mask, 0),
           };
-          rest = rest.subarray(header.bytes);
+          rest = rest.subarray(header.payloadBytes);
           continue;
         }
         this.#currentFrame = header;
         this.#payloadOffset = 0;
       }
-      const { bytes: payloadBytes, mask, isFinal } = this.#currentFrame;
+      const { payloadBytes, mask, isFinal } = this.#currentFrame;
       if (rest.length === 0 && payloadBytes > this.#payloadOffset) return;
       const chunk = unmask(
         rest.subarray(0, payloadBytes - this.#payloadOffset),
@@ -73,7 +76,7 @@ export class FrameReader {
       this.#payloadOffset += chunk.length;
       const isComplete = this.#payloadOffset === payloadBytes;
       if (isComplete) this.#currentFrame = undefined;
-      yield { kind: 'message', part: chunk, isLast: isComplete && isFinal };
+      yield { kind: 'message', chunk, isLast: isComplete && isFinal };
     }
   }
 
@@ -96,9 +99,9 @@ export class FrameReader {
     return {
       opcode,
       isFinal,
-      bytes: extendedLengthBytes === 0 ? shortLength : extendedLength,
+      payloadBytes: extendedLengthBytes === 0 ? shortLength : extendedLength,
       mask: Buffer.from(bytes.subarray(length - maskBytes, length)),
-      length,
+      headerBytes: length,
     };
   }
 

@@ -5,9 +5,9 @@ import { createHash } from 'node:crypto';
 import { createServer, request as httpRequest } from 'node:http';
 import type { ClientRequest, IncomingMessage, RequestListener, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
-import { ValueEnd } from '@corral/etcd3';
-import { LineSplitter, memoryConnection, takeConnection } from '@corral/kit';
-import { sendPlain } from '../../v2/reply.js';
+import { JsonValueScanner } from '@corral/etcd3';
+import { LineSplitter, memoryConnection, hijackConnection } from '@corral/kit';
+import { sendPlainError } from '../../v2/reply.js';
 import { FrameError, FrameReader, writeFrame } from './frames.js';
 import type { Frame } from './frames.js';
 
@@ -36,11 +36,11 @@ export function serveWebSocket(
       request.method === 'GET' ? [400, 'Bad Request'] : [405, 'Method Not Allowed'];
     response.setHeader('Sec-Websocket-Version', protocolVersion);
     response.shouldKeepAlive = false;
-    sendPlain(response, status, `${text}\n`);
+    sendPlainError(response, status, `${text}\n`);
     return;
   }
   const protocol = request.headers['sec-websocket-protocol'];
-  const socket = takeConnection(request, response, {
+  const socket = hijackConnection(request, response, {
     Upgrade: 'websocket',
     Connection: 'Upgrade',
     'Sec-WebSocket-Accept': createHash('sha1')
@@ -95,12 +95,12 @@ class WebSocketSession {
   readonly #gatewayRequest: ClientRequest;
   readonly #frames = new FrameReader();
   /** Finds the end of the request, if the call takes only one. */
-  readonly #requestEnd: ValueEnd | undefined;
+  readonly #requestEnd: JsonValueScanner | undefined;
 
   constructor(socket: Socket, gatewayRequest: ClientRequest, isSingleRequest: boolean) {
     this.#socket = socket;
     this.#gatewayRequest = gatewayRequest;
-    this.#requestEnd = isSingleRequest ? new ValueEnd() : undefined;
+    this.#requestEnd = isSingleRequest ? new JsonValueScanner() : undefined;
     socket.on('data', (bytes: Buffer) => this.#read(bytes));
     socket.on('end', () => socket.destroy());
     socket.on('close', () => gatewayRequest.destroy());
@@ -125,7 +125,7 @@ class WebSocketSession {
     if (frame.kind === 'ping') this.#socket.write(writeFrame('pong', frame.payload));
     else if (frame.kind === 'close') this.#handleClose(frame.payload);
     else if (frame.kind === 'message') {
-      this.#forward(frame.part);
+      this.#forward(frame.chunk);
       if (frame.isLast) this.#forward(lineFeed);
     }
   }

@@ -6,7 +6,7 @@ import { Admission } from '../../../../src/api/v3/calls/admission.js';
 import { Callers } from '../../../../src/api/v3/calls/callers.js';
 import type { Caller } from '../../../../src/api/v3/calls/callers.js';
 import { Tokens } from '../../../../src/api/v3/machine/tokens.js';
-import { anyone } from '../../../support/anyone.js';
+import { anonymousCaller } from '../../../support/anyone.js';
 import { idleBackend } from '../../../support/served-backend.js';
 
 it('delays calls and streams only for tokens that are ahead of the applied index', async () => {
@@ -21,17 +21,17 @@ it('delays calls and streams only for tokens that are ahead of the applied index
     catchUp: () => new Promise((resolve) => catchUpResolvers.push(resolve)),
   });
   const callerWithToken = (token: string): Caller => ({
-    ...anyone,
+    ...anonymousCaller,
     metadata: { get: () => token },
   });
   const received: unknown[] = [];
   const admission = new Admission({ backend: idleBackend, callers }, new ManualClock(), 1_000);
   const put = (request: object, _bytes: Uint8Array, caller: Caller): object => {
-    received.push([request, callers.askerOf(caller).name]);
+    received.push([request, callers.authenticate(caller).name]);
     return {};
   };
   const keepAlive = (_client: object, caller: Caller) => ({
-    take: (request: object) => received.push([request, callers.askerOf(caller).name]),
+    receive: (request: object) => received.push([request, callers.authenticate(caller).name]),
   });
   const call = (caller: Caller): unknown =>
     admission.call('put', put, { key: 'a' }, Buffer.alloc(0), caller);
@@ -42,7 +42,7 @@ it('delays calls and streams only for tokens that are ahead of the applied index
   };
 
   const response = call(callerWithToken('t.10'));
-  admission.open('leaseKeepAlive', keepAlive, client, callerWithToken('t.10')).take({ id: 7n });
+  admission.open('leaseKeepAlive', keepAlive, client, callerWithToken('t.10')).receive({ id: 7n });
   expect(() => call(callerWithToken('old.9'))).toThrow('invalid auth token');
   expect(received).toEqual([]);
   tokens.add('t.10', 'root');

@@ -3,13 +3,13 @@ import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { Admission } from '../../../../src/api/v3/calls/admission.js';
 import type { Caller } from '../../../../src/api/v3/calls/callers.js';
-import type { Client, OpenStream } from '../../../../src/api/v3/calls/calls.js';
+import type { StreamClient, OpenStream } from '../../../../src/api/v3/calls/calls.js';
 import type { Failover } from '../../../../src/config/failover.js';
-import { anyone } from '../../../support/anyone.js';
+import { anonymousCaller } from '../../../support/anyone.js';
 import { idleBackend } from '../../../support/served-backend.js';
 
 const leaderRequiringCaller: Caller = {
-  ...anyone,
+  ...anonymousCaller,
   metadata: { get: (name) => (name === 'hasleader' ? 'true' : undefined) },
 };
 
@@ -29,13 +29,13 @@ function createFixture(failover: Failover) {
       };
     },
   };
-  const callers = { tokenOnItsWay: () => undefined };
+  const callers = { waitForToken: () => undefined };
   const admission = new Admission({ backend, callers }, clock, 1_000);
   onTestFinished(() => admission.close());
   const closed: string[] = [];
-  const watch = (client: Client<object>): OpenStream<object> => ({
-    take: () => client.end(),
-    closed: () => closed.push('watch'),
+  const watch = (client: StreamClient<object>): OpenStream<object> => ({
+    receive: () => client.end(),
+    onClose: () => closed.push('watch'),
   });
   const errors: unknown[] = [];
   const client = {
@@ -47,11 +47,11 @@ function createFixture(failover: Failover) {
     clock,
     closed,
     errors,
-    ask: (caller: Caller) =>
+    call: (caller: Caller) =>
       admission.call('range', () => ({ count: 1 }), {}, Buffer.alloc(0), caller),
     open: (caller: Caller) => admission.open('watch', watch, client, caller),
-    lose: () => (lostAt = clock.now()),
-    find: () => (lostAt = undefined),
+    loseLeader: () => (lostAt = clock.now()),
+    regainLeader: () => (lostAt = undefined),
   };
 }
 
@@ -59,21 +59,21 @@ const noLeader = { code: 14, message: 'etcdserver: no leader' };
 
 describe("with etcd's failover", () => {
   it('rejects only the calls that require a leader, as soon as there is none', () => {
-    const { ask: call, open, lose: loseLeader } = createFixture('etcd');
+    const { call, open, loseLeader } = createFixture('etcd');
 
     expect(call(leaderRequiringCaller)).toEqual({ count: 1 });
     loseLeader();
 
     expect(() => call(leaderRequiringCaller)).toThrow(expect.objectContaining(noLeader));
     expect(() => open(leaderRequiringCaller)).toThrow(expect.objectContaining(noLeader));
-    expect(call(anyone)).toEqual({ count: 1 });
-    expect(open(anyone)).toBeDefined();
+    expect(call(anonymousCaller)).toEqual({ count: 1 });
+    expect(open(anonymousCaller)).toBeDefined();
   });
 
   it('ends a stream that requires a leader after three election timeouts without one', async () => {
-    const { clock, closed, errors, lose: loseLeader, open } = createFixture('etcd');
+    const { clock, closed, errors, loseLeader, open } = createFixture('etcd');
     open(leaderRequiringCaller);
-    open(anyone);
+    open(anonymousCaller);
 
     loseLeader();
     await clock.advance(2_999);
@@ -86,10 +86,10 @@ describe("with etcd's failover", () => {
   });
 
   it('does not fail a stream if a leader returns in time, or if the stream has already ended', async () => {
-    const { clock, errors, find: regainLeader, lose: loseLeader, open } = createFixture('etcd');
+    const { clock, errors, regainLeader, loseLeader, open } = createFixture('etcd');
     open(leaderRequiringCaller);
-    open(leaderRequiringCaller).closed?.();
-    open(leaderRequiringCaller).take({});
+    open(leaderRequiringCaller).onClose?.();
+    open(leaderRequiringCaller).receive({});
 
     loseLeader();
     await clock.advance(2_500);
@@ -106,7 +106,7 @@ describe("with etcd's failover", () => {
 });
 
 it('with quick failover, rejects calls only after a long outage, and leaves streams open', async () => {
-  const { ask: call, clock, errors, lose: loseLeader, open } = createFixture('quick');
+  const { call, clock, errors, loseLeader, open } = createFixture('quick');
   open(leaderRequiringCaller);
 
   loseLeader();

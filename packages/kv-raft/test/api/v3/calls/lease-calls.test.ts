@@ -1,7 +1,7 @@
 // The response to a lease renewal.
 import { expect, it } from 'vitest';
 import { keepAliveCall } from '../../../../src/api/v3/calls/lease-calls.js';
-import { anyone } from '../../../support/anyone.js';
+import { anonymousCaller } from '../../../support/anyone.js';
 
 type KeepAliveArgs = Parameters<typeof keepAliveCall>;
 
@@ -9,12 +9,12 @@ it('reports a revision from before the renewal, at which the lease still existed
   const store = { revision: 7 };
   const member: unknown = {
     machine: { store, access: { refusalOfLease: () => undefined } },
-    callers: { askersOf: () => () => undefined },
+    callers: { streamAuthenticator: () => () => undefined },
     header: (revision: number) => ({ revision }),
   };
   // A revocation is applied together with the renewal.
   const renew = (): Promise<number> => Promise.resolve(60).finally(() => (store.revision = 8));
-  const leaseManager: unknown = { join: () => () => undefined, renew };
+  const leaseManager: unknown = { register: () => () => undefined, renew };
 
   const result = await new Promise((resolve, reject) => {
     const send = (response: unknown): boolean => {
@@ -22,7 +22,7 @@ it('reports a revision from before the renewal, at which the lease still existed
       return true;
     };
     const open = keepAliveCall(member as KeepAliveArgs[0], leaseManager as KeepAliveArgs[1]);
-    open({ send, end: () => undefined, fail: reject }, anyone).take({ id: 1n });
+    open({ send, end: () => undefined, fail: reject }, anonymousCaller).receive({ id: 1n });
   });
 
   expect(result).toEqual({ header: { revision: 7 }, id: 1n, ttl: 60 });

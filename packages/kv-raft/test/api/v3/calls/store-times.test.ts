@@ -1,25 +1,25 @@
 // The counting and logging of slow requests.
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
-import { StoreTimes, logOfSlow } from '../../../../src/api/v3/calls/store-times.js';
+import { StoreTimes, createSlowRequestLogger } from '../../../../src/api/v3/calls/store-times.js';
 import { commandType } from '../../../../src/api/v3/machine/commands.js';
 
 it('counts every slow request, and logs at most one line per second', async () => {
   const clock = new ManualClock();
   const log = new RecordingLog();
   const times = new StoreTimes(clock, 100);
-  times.onSlow = logOfSlow(log, clock);
+  times.onSlow = createSlowRequestLogger(log, clock);
   const startedAt = clock.now();
   const success = { ok: true, response: undefined } as const;
 
   await clock.advance(100);
-  times.applied(commandType.put, success, startedAt);
+  times.recordApply(commandType.put, success, startedAt);
   await clock.advance(1);
-  times.applied(commandType.put, success, startedAt);
-  times.ranged(true, startedAt, clock.now());
-  times.transacted(startedAt);
+  times.recordApply(commandType.put, success, startedAt);
+  times.recordRange(true, startedAt, clock.now());
+  times.recordReadOnlyTxn(startedAt);
   await clock.advance(1_000);
-  times.transacted(startedAt);
+  times.recordReadOnlyTxn(startedAt);
 
   expect(times.render()).toContain('etcd_server_slow_apply_total 4');
   expect(log.lines).toMatchObject([

@@ -7,7 +7,7 @@ import { V3Machine } from '../../../../src/api/v3/machine/v3-machine.js';
 import { V3Member } from '../../../../src/api/v3/calls/v3-member.js';
 import type { Backend, ProposalOutcome } from '../../../../src/member/backend.js';
 import type { V3Command } from '../../../../src/disk/request-codec.js';
-import { anyone } from '../../../support/anyone.js';
+import { anonymousCaller } from '../../../support/anyone.js';
 
 it('retries a write with its original bytes, even if the caller has reused the buffer', async () => {
   const clock = new ManualClock();
@@ -25,7 +25,7 @@ it('retries a write with its original bytes, even if the caller has reused the b
   const member = new V3Member(backend as unknown as Backend, machine, clock);
   const bytes = putRequest.encode({ key: 'mine' });
 
-  const response = member.write(commandType.put, bytes, anyone);
+  const response = member.write(commandType.put, bytes, anonymousCaller);
   bytes.set(putRequest.encode({ key: 'next' }));
   await clock.advance(50);
 

@@ -3,24 +3,24 @@
 import type { Sparse, WatchCreateRequest, WatchResponse } from '@corral/etcd3';
 import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
-import type { Client } from '../../../../src/api/v3/calls/calls.js';
+import type { StreamClient } from '../../../../src/api/v3/calls/calls.js';
 import { V3Machine } from '../../../../src/api/v3/machine/v3-machine.js';
 import { V3Member } from '../../../../src/api/v3/calls/v3-member.js';
 import { Watches } from '../../../../src/api/v3/calls/watches.js';
 import type { Failover } from '../../../../src/config/failover.js';
 import type { Backend, Member } from '../../../../src/member/backend.js';
 import { idleBackend } from '../../../support/served-backend.js';
-import { anyone } from '../../../support/anyone.js';
+import { anonymousCaller } from '../../../support/anyone.js';
 
 const createDefaults = { rangeEnd: '', startRevision: 0, filters: [], prevKv: false, watchId: 0 };
 
-class FakeClient implements Client<WatchResponse> {
-  readonly told: Sparse<WatchResponse>[] = [];
+class FakeClient implements StreamClient<WatchResponse> {
+  readonly responses: Sparse<WatchResponse>[] = [];
   readonly errors: unknown[] = [];
-  takesMore = true;
+  isWritable = true;
   send(response: Sparse<WatchResponse>): boolean {
-    this.told.push(response);
-    return this.takesMore;
+    this.responses.push(response);
+    return this.isWritable;
   }
   end(): void {
     this.errors.push(undefined);
@@ -48,7 +48,7 @@ function createFixture(size: number, leaderId: string | undefined, failover: Fai
   };
   const watches = new Watches(new V3Member(backend, machine, clock), clock, 3_000);
   const client = new FakeClient();
-  const stream = watches.open(client, anyone);
+  const stream = watches.open(client, anonymousCaller);
   const watch = (
     key: string,
     progressNotify: boolean,
@@ -57,20 +57,20 @@ function createFixture(size: number, leaderId: string | undefined, failover: Fai
   ): void => {
     const request = { ...createDefaults, key, progressNotify, startRevision, fragment: false };
     const createRequest = { ...request, ...overrides };
-    stream.take({ createRequest, cancelRequest: undefined, progressRequest: undefined });
+    stream.receive({ createRequest, cancelRequest: undefined, progressRequest: undefined });
   };
   const requestProgress = (): void =>
-    stream.take({ createRequest: undefined, cancelRequest: undefined, progressRequest: {} });
-  return { clock, machine, reader: client, stream, watch, watches, askProgress: requestProgress };
+    stream.receive({ createRequest: undefined, cancelRequest: undefined, progressRequest: {} });
+  return { clock, machine, client, stream, watch, watches, requestProgress };
 }
 
 describe('a watch stream', () => {
   it('ends with a retryable error after three election timeouts without a leader', async () => {
-    const { clock, reader: client, watch, watches } = createFixture(3, undefined);
+    const { clock, client, watch, watches } = createFixture(3, undefined);
     watch('a', false);
     const waiterErrors: unknown[] = [];
-    watches.join({ fail: (error) => waiterErrors.push(error) });
-    watches.join({ fail: () => expect.fail('the waiter was unregistered') })();
+    watches.register({ fail: (error) => waiterErrors.push(error) });
+    watches.register({ fail: () => expect.fail('the waiter was unregistered') })();
 
     await clock.advance(3_000);
     const errorsBeforeDeadline = client.errors.length;
@@ -82,16 +82,16 @@ describe('a watch stream', () => {
   });
 
   it('ends at once if it is opened while the member is stopping', async () => {
-    const { reader: client, watches } = createFixture(1, 'a1');
+    const { client, watches } = createFixture(1, 'a1');
     watches.close();
-    watches.open(client, anyone);
-    watches.join(client);
+    watches.open(client, anonymousCaller);
+    watches.register(client);
     await Promise.resolve();
 
     expect(client.errors.map(String)).toEqual(
       Array(3).fill('GrpcError: etcdserver: server stopped'),
     );
-    expect(watches.figures.streams).toBe(0);
+    expect(watches.stats.streams).toBe(0);
   });
 
   it("stays open on a single member, with a leader, or with etcd's failover", async () => {
@@ -104,13 +104,13 @@ describe('a watch stream', () => {
     await withEtcdFailover.clock.advance(10_000);
 
     const errors = [singleMember, withLeader, withEtcdFailover].flatMap(
-      ({ reader: client }) => client.errors,
+      ({ client }) => client.errors,
     );
     expect(errors).toEqual([]);
   });
 
   it('sends progress notifications only to idle watches that requested them', async () => {
-    const { clock, machine, reader: client, watch } = createFixture(1, 'a1');
+    const { clock, machine, client, watch } = createFixture(1, 'a1');
     const putDefaults = {
       lease: 0n,
       prevKv: false,
@@ -122,21 +122,15 @@ describe('a watch stream', () => {
     watch('silent', false);
     watch('quiet', true);
     machine.store.put({ ...putDefaults, key: 'busy' });
-    client.told.length = 0;
+    client.responses.length = 0;
 
     await clock.advance(10 * 60 * 1_000);
 
-    expect(client.told).toMatchObject([{ watchId: 2, header: { revision: 2 } }]);
+    expect(client.responses).toMatchObject([{ watchId: 2, header: { revision: 2 } }]);
   });
 
   it('sends no progress for a future start revision until the store reaches it', async () => {
-    const {
-      clock,
-      machine,
-      reader: client,
-      watch,
-      askProgress: requestProgress,
-    } = createFixture(1, 'a1');
+    const { clock, machine, client, watch, requestProgress } = createFixture(1, 'a1');
     const putDefaults = {
       lease: 0n,
       prevKv: false,
@@ -145,36 +139,36 @@ describe('a watch stream', () => {
       value: '',
     };
     watch('quiet', true, 2);
-    client.told.length = 0;
+    client.responses.length = 0;
 
     requestProgress();
     await clock.advance(20 * 60 * 1_000);
-    const earlyResponses = [...client.told];
+    const earlyResponses = [...client.responses];
     machine.store.put({ ...putDefaults, key: 'other' });
     requestProgress();
     await clock.advance(10 * 60 * 1_000);
 
     expect(earlyResponses).toEqual([]);
     const header = { revision: 2 };
-    expect(client.told).toMatchObject([
+    expect(client.responses).toMatchObject([
       { watchId: -1, header },
       { watchId: 0, header },
     ]);
   });
 
   it('counts the events that are queued by backpressure', () => {
-    const { machine, reader: client, stream, watch, watches } = createFixture(1, 'a1');
+    const { machine, client, stream, watch, watches } = createFixture(1, 'a1');
     watch('a', false, 0, { rangeEnd: 'z', fragment: true });
     const putDefaults = { lease: 0n, prevKv: false, ignoreValue: false, ignoreLease: false };
     const value = 'x'.repeat(1_500_000);
     const success = ['a', 'b', 'c'].map((key) => ({ requestPut: { ...putDefaults, key, value } }));
-    const counts = (): readonly number[] => [watches.figures.pendingEvents, client.told.length];
+    const counts = (): readonly number[] => [watches.stats.pendingEvents, client.responses.length];
 
-    client.takesMore = false;
+    client.isWritable = false;
     machine.store.txn({ compare: [], success, failure: [] });
     const countsWhileBlocked = counts();
-    client.takesMore = true;
-    stream.goOn();
+    client.isWritable = true;
+    stream.resume();
 
     expect([countsWhileBlocked, counts()]).toEqual([
       [2, 2],

@@ -18,10 +18,10 @@ import type { V3Member } from '../../../../src/api/v3/calls/v3-member.js';
 import { Passwords } from '../../../../src/auth/passwords.js';
 import { readAuthToken, signMethods } from '../../../../src/config/auth-token.js';
 import { etcd } from '../../../../src/config/flags.js';
-import { anyone } from '../../../support/anyone.js';
+import { anonymousCaller } from '../../../support/anyone.js';
 import { FakeHasher, fakeHash } from '../../../support/fake-hasher.js';
 import { startSingleMember } from '../../../support/member.js';
-import { etcdFound, startEtcd } from '../../../support/programs.js';
+import { hasEtcd, startEtcd } from '../../../support/programs.js';
 import { V3Client } from '../../../support/v3-client.js';
 
 const dir = mkdtempSync(join(tmpdir(), 'corral-jwt-'));
@@ -38,8 +38,8 @@ function writeKeyPair(name: string, { publicKey, privateKey }: KeyPairKeyObjectR
   const publicOnly = `pub-key=${writeFixture(`${name}.pub`, publicKey.export({ type: 'spki', format: 'pem' }))}`;
   const privatePem = privateKey.export({ type: 'pkcs8', format: 'pem' });
   return {
-    both: `${publicOnly},priv-key=${writeFixture(`${name}.key`, privatePem)}`,
-    open: publicOnly,
+    keyPair: `${publicOnly},priv-key=${writeFixture(`${name}.key`, privatePem)}`,
+    publicOnly,
   };
 }
 
@@ -58,8 +58,8 @@ const hmacKeyOption = `priv-key=${writeFixture('secret', secret)}`;
 
 function keyOptions(method: string): string {
   if (method.startsWith('HS')) return hmacKeyOption;
-  if (method === 'EdDSA') return ed25519Keys.both;
-  return method.startsWith('ES') ? curves[method as keyof typeof curves].both : rsa.both;
+  if (method === 'EdDSA') return ed25519Keys.keyPair;
+  return method.startsWith('ES') ? curves[method as keyof typeof curves].keyPair : rsa.keyPair;
 }
 
 function createTokens(options: string, clock = new ManualClock()): WebTokens {
@@ -76,7 +76,7 @@ describe.each(signMethods)('a token signed with %s', (method) => {
     const [issuer, verifier] = [createTokens(options, clock), createTokens(options, clock)];
     const foreignKeys = method.startsWith('HS')
       ? `priv-key=${writeFixture('s2', 'x')}`
-      : otherRsa.both;
+      : otherRsa.keyPair;
     const foreignMethod = method.startsWith('E') ? 'RS256' : method;
     const foreignVerifier = createTokens(`sign-method=${foreignMethod},${foreignKeys}`, clock);
 
@@ -94,13 +94,13 @@ describe.each(signMethods)('a token signed with %s', (method) => {
 });
 
 it('rejects unsigned, malformed and algorithm-confusion tokens', () => {
-  const tokens = createTokens(`sign-method=RS256,${rsa.both}`);
+  const tokens = createTokens(`sign-method=RS256,${rsa.keyPair}`);
   const encode = (value: object): string =>
     Buffer.from(JSON.stringify(value)).toString('base64url');
   const claims = encode({ username: 'root', revision: 7 });
   const unsignedToken = `${encode({ alg: 'none', typ: 'JWT' })}.${claims}.`;
   const text = `${encode({ alg: 'HS256', typ: 'JWT' })}.${claims}`;
-  const algorithmConfusionToken = `${text}.${createHmac('sha256', rsa.open).update(text).digest('base64url')}`;
+  const algorithmConfusionToken = `${text}.${createHmac('sha256', rsa.publicOnly).update(text).digest('base64url')}`;
 
   for (const token of [unsignedToken, algorithmConfusionToken, '', 'a.b', 'a.b.c', 'letters.12']) {
     expect(tokens.read(token)).toBeUndefined();
@@ -122,13 +122,13 @@ it('catches up with the log if a token has a newer auth revision', async () => {
   const callers = new Callers(auth, new Tokens(new ManualClock()), log, webTokens);
   const callerWithRevision = (tokenRevision: number): Caller => {
     const token = webTokens.issue({ name: 'ann', revision: tokenRevision });
-    return { ...anyone, metadata: { get: () => token } };
+    return { ...anonymousCaller, metadata: { get: () => token } };
   };
 
-  expect(callers.tokenOnItsWay(callerWithRevision(revision))).toBeUndefined();
+  expect(callers.waitForToken(callerWithRevision(revision))).toBeUndefined();
   const newerCaller = callerWithRevision(revision + 1);
-  await callers.tokenOnItsWay(newerCaller);
-  expect([callers.askerOf(newerCaller), auth.revision]).toEqual([
+  await callers.waitForToken(newerCaller);
+  expect([callers.authenticate(newerCaller), auth.revision]).toEqual([
     { name: 'ann', revision: revision + 1 },
     revision + 1,
   ]);
@@ -148,8 +148,12 @@ it('issues no token if the password changes during verification', async () => {
   const webTokens = createTokens(`sign-method=HS256,${hmacKeyOption}`, clock);
   const calls = authCalls(member as unknown as V3Member, passwords, webTokens);
 
-  const login = calls.authenticate({ name: 'root', password: 'old' }, new Uint8Array(0), anyone);
-  await expect.poll(() => hasher.asked.length).toBeGreaterThan(0);
+  const login = calls.authenticate(
+    { name: 'root', password: 'old' },
+    new Uint8Array(0),
+    anonymousCaller,
+  );
+  await expect.poll(() => hasher.passwords.length).toBeGreaterThan(0);
   auth.changePassword('root', fakeHash('new'));
   hasher.release();
 
@@ -197,8 +201,8 @@ it('keeps a stream authenticated after its token expires', async () => {
   const log = { appliedIndex: () => 0, catchUp: () => Promise.resolve() };
   const callers = new Callers(auth, new Tokens(clock), log, webTokens);
   const token = webTokens.issue({ name: 'root', revision });
-  const caller = { ...anyone, metadata: { get: () => token } };
-  const authenticate = callers.askersOf(caller);
+  const caller = { ...anonymousCaller, metadata: { get: () => token } };
+  const authenticate = callers.streamAuthenticator(caller);
 
   const first = authenticate();
   await clock.advance(600_000);
@@ -207,12 +211,12 @@ it('keeps a stream authenticated after its token expires', async () => {
     { name: 'root', revision },
     { name: 'root', revision },
   ]);
-  expect(callers.askersOf(caller)).toThrow('invalid auth token');
+  expect(callers.streamAuthenticator(caller)).toThrow('invalid auth token');
 });
 
 it('verifies tokens but cannot issue them with only a public key', () => {
-  const token = createTokens(`sign-method=RS256,${rsa.both}`).issue(ann);
-  const verifyOnly = createTokens(`sign-method=RS256,${rsa.open}`);
+  const token = createTokens(`sign-method=RS256,${rsa.keyPair}`).issue(ann);
+  const verifyOnly = createTokens(`sign-method=RS256,${rsa.publicOnly}`);
 
   expect(verifyOnly.read(token)).toEqual(ann);
   expect(() => verifyOnly.issue(ann)).toThrow('token signing attempted with verify-only key');
@@ -223,21 +227,21 @@ it.each([
   ['jwt', 'unknown sign-method ""'],
   [`jwt,${hmacKeyOption},sign-method=HS265`, 'unknown sign-method "HS265". Use HS256'],
   ['jwt,sign-method=RS256', 'the key is missing. Specify it with priv-key=FILE'],
-  [`jwt,sign-method=HS256,${rsa.open}`, 'the key is missing'],
+  [`jwt,sign-method=HS256,${rsa.publicOnly}`, 'the key is missing'],
   ['jwt,sign-method=RS256,priv-key=,pub-key=', 'the key is missing'],
   [`jwt,sign-method=HS256,priv-key=${writeFixture('empty', '')}`, 'is empty, so anyone could sign'],
-  [`jwt,sign-method=RS256,${rsa.both},ttl=x`, 'ttl "x" is not a duration'],
-  [`jwt,sign-method=RS256,${rsa.both},bad`, '"bad" is not NAME=VALUE'],
+  [`jwt,sign-method=RS256,${rsa.keyPair},ttl=x`, 'ttl "x" is not a duration'],
+  [`jwt,sign-method=RS256,${rsa.keyPair},bad`, '"bad" is not NAME=VALUE'],
   ['jwt,sign-method=RS256,priv-key=/none', 'cannot read a key from priv-key=/none: ENOENT'],
   [`jwt,sign-method=RS256,${hmacKeyOption}`, 'cannot read a key from priv-key='],
   [
     `jwt,sign-method=HS256,priv-key=${writeFixture('large', Buffer.alloc(2 ** 20 + 1))}`,
     'large: larger than the limit of 1 MiB',
   ],
-  [`jwt,sign-method=EdDSA,${rsa.both}`, 'sign-method=EdDSA needs an Ed25519 key'],
-  [`jwt,sign-method=ES384,${curves.ES256.both}`, 'sign-method=ES384 needs a key on the curve'],
+  [`jwt,sign-method=EdDSA,${rsa.keyPair}`, 'sign-method=EdDSA needs an Ed25519 key'],
+  [`jwt,sign-method=ES384,${curves.ES256.keyPair}`, 'sign-method=ES384 needs a key on the curve'],
   [
-    `jwt,sign-method=RS256,${rsa.both.replace(/,.*/, '')},${otherRsa.both.replace(/.*,/, '')}`,
+    `jwt,sign-method=RS256,${rsa.keyPair.replace(/,.*/, '')},${otherRsa.keyPair.replace(/.*,/, '')}`,
     'match',
   ],
 ])('fails to start with --auth-token=%s', (text, message) => {
@@ -252,7 +256,7 @@ it('reports unusable keys with the code E_AUTH_TOKEN_KEY', () => {
   expect(start).toThrow(expect.objectContaining({ code: 'E_AUTH_TOKEN_KEY' }));
 });
 
-describe.runIf(etcdFound)('a real etcd with the same keys', () => {
+describe.runIf(hasEtcd)('a real etcd with the same keys', () => {
   it.each(['RS256', 'PS512', 'ES256', 'ES512', 'HS384'])(
     "accepts Corral's %s tokens, and Corral accepts etcd's",
     async (method) => {

@@ -9,13 +9,13 @@ import { Queue } from '../../../../src/api/v3/locks/queue.js';
 import { V3Machine } from '../../../../src/api/v3/machine/v3-machine.js';
 import { V3Member } from '../../../../src/api/v3/calls/v3-member.js';
 import { Watches } from '../../../../src/api/v3/calls/watches.js';
-import { anyone } from '../../../support/anyone.js';
-import { cluster } from '../../../support/test-cluster.js';
+import { anonymousCaller } from '../../../support/anyone.js';
+import { startCluster } from '../../../support/test-cluster.js';
 
 /** Starts the lock service of a single member. */
 async function startLockService() {
   const machines: V3Machine[] = [];
-  const testCluster = cluster(['a1'], {
+  const testCluster = startCluster(['a1'], {
     makeV3: (_id, clock) => {
       const machine = new V3Machine({ clock, defer: (run) => void setImmediate(run) });
       machines.push(machine);
@@ -33,14 +33,14 @@ async function startLockService() {
   /** Resolves to the response or the error. */
   const requestLock = (lease: bigint, caller: Caller) => {
     const pending = calls.lock({ name: 'l', lease }, Buffer.alloc(0), caller);
-    return testCluster.outcome(pending.catch((error: unknown) => error));
+    return testCluster.waitFor(pending.catch((error: unknown) => error));
   };
-  return { store, ask: requestLock };
+  return { store, requestLock };
 }
 
 it('leaves no lock behind if the client cancels before its key is written', async () => {
-  const { store, ask: requestLock } = await startLockService();
-  const caller = { ...anyone };
+  const { store, requestLock } = await startLockService();
+  const caller = { ...anonymousCaller };
 
   const pending = requestLock(0n, caller);
   caller.onCancel?.();
@@ -51,10 +51,10 @@ it('leaves no lock behind if the client cancels before its key is written', asyn
 });
 
 it('keeps the lock if its holder requests it again and cancels', async () => {
-  const { store, ask: requestLock } = await startLockService();
-  await requestLock(0n, { ...anyone });
+  const { store, requestLock } = await startLockService();
+  await requestLock(0n, { ...anonymousCaller });
   const [lease] = store.leases();
-  const caller = { ...anyone };
+  const caller = { ...anonymousCaller };
 
   const secondRequest = requestLock(lease!.id, caller);
   caller.onCancel?.();

@@ -25,11 +25,11 @@ function createFixture() {
       steps.push(`${name} exited`);
     }
   }
-  return { scheduler, turn: runIteration, steps, work, waiting: () => deferred.length };
+  return { scheduler, runIteration, steps, work, deferredCount: () => deferred.length };
 }
 
 it('returns the result of short work synchronously', () => {
-  const { scheduler, work, waiting: deferredCount } = createFixture();
+  const { scheduler, work, deferredCount } = createFixture();
 
   expect(scheduler.run(work('a', 1))).toBe('a');
   expect(deferredCount()).toBe(0);
@@ -44,7 +44,7 @@ it('starts only the first of several long tasks in the current iteration', () =>
 });
 
 it('runs one step per iteration, however many tasks wait', async () => {
-  const { scheduler, turn: runIteration, steps, work, waiting: deferredCount } = createFixture();
+  const { scheduler, runIteration, steps, work, deferredCount } = createFixture();
   const results = Promise.all([scheduler.run(work('a', 3)), scheduler.run(work('b', 3))]);
   const stepsPerIteration: number[] = [];
 
@@ -60,7 +60,7 @@ it('runs one step per iteration, however many tasks wait', async () => {
 });
 
 it('abandons the work of a client that cancels, and still calls its earlier listener', async () => {
-  const { scheduler, turn: runIteration, steps, work, waiting: deferredCount } = createFixture();
+  const { scheduler, runIteration, steps, work, deferredCount } = createFixture();
   const client = { onCancel: () => void steps.push('canceled') };
   const result = Promise.resolve(scheduler.run(work('a', 100), client));
   const rejection = expect(result).rejects.toMatchObject({ code: 1 });

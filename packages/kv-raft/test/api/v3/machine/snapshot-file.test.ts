@@ -2,7 +2,7 @@
 import { ManualClock } from '@corral/kit/testing';
 import { deleteRangeRequest, putRequest } from '@corral/etcd3';
 import { expect, it } from 'vitest';
-import { databaseOf } from '../../../../src/api/v3/machine/snapshot-file.js';
+import { buildDatabaseFile } from '../../../../src/api/v3/machine/snapshot-file.js';
 import { V3Machine } from '../../../../src/api/v3/machine/v3-machine.js';
 
 /**
@@ -35,7 +35,7 @@ function put({ store }: V3Machine, key: string): void {
 async function exportDatabase(machine: V3Machine): Promise<Buffer> {
   const progress = { appliedIndex: 5, appliedTerm: 1 };
   const pause = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
-  return Buffer.concat([...(await databaseOf(machine, progress, pause)).chunks()]);
+  return Buffer.concat([...(await buildDatabaseFile(machine, progress, pause)).chunks()]);
 }
 
 it('contains the state from when it started, regardless of later writes and compactions', async () => {

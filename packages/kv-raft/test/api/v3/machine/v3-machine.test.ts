@@ -9,8 +9,8 @@ import { V3Machine } from '../../../../src/api/v3/machine/v3-machine.js';
 import { Applier } from '../../../../src/member/applier.js';
 import type { LongCommand } from '../../../../src/member/machine.js';
 import { encodeRequest } from '../../../../src/disk/request-codec.js';
-import { hasSections } from '../../../../src/disk/state-snapshot.js';
-import { nobody, snapshotOf } from '../../../support/applying.js';
+import { hasExtraSections } from '../../../../src/disk/state-snapshot.js';
+import { noopListener, takeSnapshot } from '../../../support/applying.js';
 import { setEntry } from '../../../support/entries.js';
 
 class TestLog {
@@ -57,7 +57,7 @@ describe('V3Machine', () => {
     );
     const restored = new TestLog();
 
-    restored.machine.restore(snapshotOf(log.machine, 10));
+    restored.machine.restore(takeSnapshot(log.machine, 10));
 
     const { auth, store, alarms, leaseTimes } = restored.machine;
     expect(auth.data()).toEqual(log.machine.auth.data());
@@ -74,9 +74,9 @@ describe('V3Machine', () => {
     const createMember = (
       value: string,
       keyCount: number,
-    ): { applier: Applier; seen: () => unknown } => {
+    ): { applier: Applier; state: () => unknown } => {
       const { machine } = new TestLog();
-      const applier = new Applier(nobody, { v3: machine });
+      const applier = new Applier(noopListener, { v3: machine });
       applier.apply(setEntry(1, 'v2', value));
       for (let index = 2; index < 2 + keyCount; index += 1) {
         const bytes = putRequest.encode({ key: `key-${index}`, value });
@@ -89,19 +89,19 @@ describe('V3Machine', () => {
         applier.store.hash(),
         machine.store.hash(0),
       ];
-      return { applier, seen: state };
+      return { applier, state };
     };
     const leader = createMember('new', 50);
     const follower = createMember('old', 2);
-    const before = follower.seen();
+    const before = follower.state();
     const meta = { index: 51, term: 1, voters: [] };
 
-    const steps = follower.applier.restoreInParts(meta, snapshotOf(leader.applier));
+    const steps = follower.applier.restoreInParts(meta, takeSnapshot(leader.applier));
     let pauses = 0;
-    for (; steps.next().done !== true; pauses += 1) expect(follower.seen()).toEqual(before);
+    for (; steps.next().done !== true; pauses += 1) expect(follower.state()).toEqual(before);
 
     expect(pauses).toBeGreaterThan(10);
-    expect(follower.seen()).toEqual(leader.seen());
+    expect(follower.state()).toEqual(leader.state());
   });
 
   it('counts compacted space until it is defragmented', async () => {
@@ -127,7 +127,7 @@ describe('V3Machine', () => {
     const { seen: appliedIndex } = log.machine;
     log.run(commandType.leaseRenew, encodeNumbers([7n]));
     const restored = new TestLog();
-    restored.machine.restore(snapshotOf(log.machine, 10));
+    restored.machine.restore(takeSnapshot(log.machine, 10));
 
     for (const { machine, run } of [log, restored]) {
       run(commandType.leaseExpire, encodeNumbers([1n, BigInt(appliedIndex), 7n]));
@@ -220,11 +220,11 @@ describe('V3Machine', () => {
   });
 
   it('adds no snapshot section until it is used, so that older members can read the snapshot', () => {
-    const applier = new Applier(nobody, { v3: new TestLog().machine });
+    const applier = new Applier(noopListener, { v3: new TestLog().machine });
 
     const first = applier.beginSnapshot().next(1024);
 
-    expect(hasSections(first!)).toBe(false);
+    expect(hasExtraSections(first!)).toBe(false);
   });
 
   it('throws on a command from a later version', () => {

@@ -1,10 +1,10 @@
 // Runs the WebSocket scenarios against a real etcd, if one with the 3.6 JSON gateway is installed.
 import { expect, it } from 'vitest';
 import { exchange } from '../../../support/exchange.js';
-import { startEtcd, versionOf } from '../../../support/programs.js';
-import { talk, talks } from './talks.js';
+import { startEtcd, readVersion } from '../../../support/programs.js';
+import { runScenario, scenarios } from './talks.js';
 
-const version = versionOf('etcd');
+const version = readVersion('etcd');
 // Some 3.5 builds already have that gateway.
 const mayHaveNewGateway = /^3\.[5-9]\./.test(version);
 if (!mayHaveNewGateway) console.log(`etcd is "${version}" here: skipping the WebSocket comparison`);
@@ -17,10 +17,12 @@ it.runIf(mayHaveNewGateway)('gets the same WebSocket responses from etcd', async
     return;
   }
 
-  for (const [label, path, ...steps] of talks) {
+  for (const [label, path, ...steps] of scenarios) {
     // The wording of frame errors depends on etcd's WebSocket library.
     const normalize = (transcript: unknown): string =>
       JSON.stringify(transcript).replace(/(close 1002)[^"]*/g, '$1');
-    expect(normalize([label, await talk(etcd.url, path, steps)])).toBe(normalize([label, steps]));
+    expect(normalize([label, await runScenario(etcd.url, path, steps)])).toBe(
+      normalize([label, steps]),
+    );
   }
 });

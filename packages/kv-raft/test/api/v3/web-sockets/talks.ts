@@ -1,9 +1,9 @@
 // WebSocket scenarios: what a client sends, and what etcd 3.6 responds.
 import { WebSocketClient } from '../../../support/web-socket.js';
-import type { Said } from '../../../support/web-socket.js';
+import type { OutgoingFrame } from '../../../support/web-socket.js';
 
 /** A message or frame to send, followed by the expected responses. */
-type Step = readonly [said: string | Said, ...heard: string[]];
+type Step = readonly [said: string | OutgoingFrame, ...heard: string[]];
 
 type Scenario = readonly [what: string, path: string, ...turns: Step[]];
 
@@ -14,14 +14,14 @@ const rangeResponse =
 const watchEvent =
   'text {"result":{"header":{},"events":[{"kv":{"key":"YQ==","create_revision":"2",' +
   '"mod_revision":"2","version":"1","value":"MQ=="}}]}}';
-const protocolErrorStep = (frame: Said, reason: string): Step => [
+const protocolErrorStep = (frame: OutgoingFrame, reason: string): Step => [
   frame,
   `close 1002 ${reason}`,
   'end',
 ];
 
 /** The scenarios run in order on a fresh cluster. */
-export const talks: readonly Scenario[] = [
+export const scenarios: readonly Scenario[] = [
   ['a write', '/v3/kv/put', ['{"key":"YQ==","value":"MQ=="}', 'text {"header":{}}', 'end']],
   ['a read', '/v3/kv/range', [rangeRequest, rangeResponse, 'end']],
   ['a read through /v3beta', '/v3beta/kv/range', [rangeRequest, rangeResponse, 'end']],
@@ -130,13 +130,17 @@ export const talks: readonly Scenario[] = [
 ];
 
 /** Runs the steps and returns the actual responses in the same form, with response headers blanked. */
-export async function talk(url: string, path: string, steps: readonly Step[]): Promise<Step[]> {
+export async function runScenario(
+  url: string,
+  path: string,
+  steps: readonly Step[],
+): Promise<Step[]> {
   using client = await WebSocketClient.open(url, path);
   const transcript: Step[] = [];
   for (const [sent, ...expected] of steps) {
-    client.say(sent);
+    client.send(sent);
     const received: string[] = [];
-    while (received.length < expected.length) received.push(await client.hear());
+    while (received.length < expected.length) received.push(await client.receive());
     transcript.push([
       sent,
       ...received.map((text) => text.replace(/"header":\{[^}]*\}/, '"header":{}')),

@@ -1,20 +1,20 @@
 // WebSockets on the JSON gateway: messages, authentication, handshake and disconnection.
 import { readFileSync } from 'node:fs';
-import { makeAuthority, opensslFound } from '@corral/kit/testing';
+import { createTestAuthority, hasOpenssl } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { exchange } from '../../../support/exchange.js';
 import { sharedMember, startSingleMember, temporaryDirectory } from '../../../support/member.js';
 import { V3Client } from '../../../support/v3-client.js';
 import { WebSocketClient } from '../../../support/web-socket.js';
-import { talk, talks } from './talks.js';
+import { runScenario, scenarios } from './talks.js';
 
 const member = sharedMember(['--enable-v3']);
 
 describe('a WebSocket', () => {
-  it.each(talks.map((scenario) => [scenario[0], scenario] as const))(
+  it.each(scenarios.map((scenario) => [scenario[0], scenario] as const))(
     'handles %s',
     async (_, [, path, ...steps]) => {
-      expect(await talk(member.url, path, steps)).toEqual(steps);
+      expect(await runScenario(member.url, path, steps)).toEqual(steps);
     },
   );
 
@@ -46,20 +46,20 @@ describe('a WebSocket', () => {
   it('carries large messages in both directions', async () => {
     const value = Buffer.alloc(900_000, 'long').toString('base64');
     using put = await WebSocketClient.open(member.url, '/v3/kv/put');
-    put.say(`{"key":"bG9uZw==","value":"${value}"}`);
-    const response = await put.hear();
+    put.send(`{"key":"bG9uZw==","value":"${value}"}`);
+    const response = await put.receive();
     using get = await WebSocketClient.open(member.url, '/v3/kv/range');
-    get.say('{"key":"bG9uZw=="}');
+    get.send('{"key":"bG9uZw=="}');
 
     expect(response).toMatch(/^text \{"header"/);
-    expect((await get.hear()).includes(value)).toBe(true);
+    expect((await get.receive()).includes(value)).toBe(true);
   });
 
   it('starts a server stream after its single request', async () => {
     using client = await WebSocketClient.open(member.url, '/v3/maintenance/snapshot');
-    client.say('{}');
+    client.send('{}');
 
-    expect(await client.hear()).toMatch(/^text \{"result":\{.*"blob":/);
+    expect(await client.receive()).toMatch(/^text \{"result":\{.*"blob":/);
   });
 
   it('ends the watch of a client that disconnects', async () => {
@@ -69,8 +69,8 @@ describe('a WebSocket', () => {
     };
     const before = await countWatchers();
     const client = await WebSocketClient.open(member.url, '/v3/watch');
-    client.say('{"create_request":{"key":"Z29uZQ=="}}');
-    await client.hear();
+    client.send('{"create_request":{"key":"Z29uZQ=="}}');
+    await client.receive();
     const during = await countWatchers();
     client[Symbol.dispose]();
 
@@ -88,9 +88,9 @@ it('takes the token from the subprotocol or a cookie, but not from other headers
   const { token } = await root.call('authenticate', { name: 'root', password: 'secret' });
   const requestWithHeaders = async (headers: Readonly<Record<string, string>>): Promise<string> => {
     using client = await WebSocketClient.open(authMember.url, '/v3/kv/range', headers);
-    client.say('{"key":"YQ=="}');
+    client.send('{"key":"YQ=="}');
     const subprotocol = client.head.headers['sec-websocket-protocol'] ?? 'none';
-    return `${subprotocol}: ${(await client.hear()).replace(/"header":\{[^}]*\}/, '')}`;
+    return `${subprotocol}: ${(await client.receive()).replace(/"header":\{[^}]*\}/, '')}`;
   };
 
   expect(await requestWithHeaders({ 'Sec-WebSocket-Protocol': `Bearer, ${token}` })).toBe(
@@ -111,9 +111,9 @@ it('takes the token from the subprotocol or a cookie, but not from other headers
   );
 });
 
-it.runIf(opensslFound)('serves WebSockets over TLS', async () => {
+it.runIf(hasOpenssl)('serves WebSockets over TLS', async () => {
   await using directory = await temporaryDirectory();
-  const ca = makeAuthority(directory.path);
+  const ca = createTestAuthority(directory.path);
   const { cert, key } = ca.issue('node');
   const tlsArgs = ['--cert-file', cert, '--key-file', key];
   const listenArgs = ['--listen-client-urls', 'https://127.0.0.1:0,http://127.0.0.1:0'];
@@ -121,7 +121,7 @@ it.runIf(opensslFound)('serves WebSockets over TLS', async () => {
   const url = tlsMember.clientUrls.find((candidate) => candidate.startsWith('https:'))!;
 
   using client = await WebSocketClient.open(url, '/v3/watch', {}, { ca: readFileSync(ca.cert) });
-  client.say('{"create_request":{"key":"YQ=="}}');
+  client.send('{"create_request":{"key":"YQ=="}}');
 
-  expect(await client.hear()).toContain('"created":true');
+  expect(await client.receive()).toContain('"created":true');
 });
