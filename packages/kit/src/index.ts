@@ -21,7 +21,7 @@ export {
   quoteUnitFileWord,
   shellQuote,
   withoutPassword,
-} from './text/words.js';
+} from './text/format.js';
 export {
   hasRawBytes,
   percentEncodeRawText,
@@ -49,7 +49,7 @@ export { jsonLogger, pathForLog, silentLogger } from './seams/log.js';
 export type { LogFields, LogLevel, Logger } from './seams/log.js';
 // retries and long-running work
 export { PollTimeoutError, backoff, poll } from './work/retry.js';
-export { PeriodicTask } from './work/rounds.js';
+export { PeriodicTask } from './work/periodic-task.js';
 export type { Step } from './work/step.js';
 // files
 export { extendCrc32c } from './files/crc32c.js';
@@ -59,7 +59,7 @@ export {
   describeLimit,
   readLimited,
   readLimitedSync,
-} from './files/limited.js';
+} from './files/read-limited.js';
 export { replaceFile } from './files/replace-file.js';
 // the host machine, its programs and the current process
 export {
@@ -76,7 +76,7 @@ export {
   hasProcFs,
   systemBinDirs,
 } from './machine/programs.js';
-export { readRawEnv, readRawArgs, toSpawnableArgs } from './machine/raw-words.js';
+export { readRawEnv, readRawArgs, toSpawnableArgs } from './machine/raw-args.js';
 export { isSetByCorral, withMarkerVariables } from './machine/etcdctl-variables.js';
 export { HeldPipeError, heldPipeVariable, connectToOwner } from './machine/held-pipe.js';
 export type { Readiness } from './machine/held-pipe.js';
@@ -90,7 +90,7 @@ export {
 } from './machine/metrics.js';
 export type { Labels } from './machine/metrics.js';
 // listening and dialing
-export { waitForDrain } from './net/drained.js';
+export { waitForDrain } from './net/wait-for-drain.js';
 export {
   externalClientNumber,
   createDialMap,
@@ -111,18 +111,18 @@ export { blockPortsMax, claimPortBlock } from './net/port-block.js';
 export { Listener, localhostAddresses } from './net/listener.js';
 export type { ListenAddress } from './net/listener.js';
 export { resetConnection } from './net/reset.js';
-export { checkHostAndOrigin } from './net/visitors.js';
-export type { OriginHeaders } from './net/visitors.js';
-export { ConnectionTracker, reservedDescriptors } from './net/connections.js';
+export { checkHostAndOrigin } from './net/origin-check.js';
+export type { OriginHeaders } from './net/origin-check.js';
+export { ConnectionTracker, reservedDescriptors } from './net/connection-tracker.js';
 export { memberProbePath, parseMemberProbe } from './net/member-probe.js';
 export type { MemberProbe } from './net/member-probe.js';
 export { memoryConnection } from './net/memory-connection.js';
-export { ProtocolDetector } from './net/protocols.js';
-export type { Http2Handler } from './net/protocols.js';
-export { isWebSocketRequest, hijackConnection } from './net/take-connection.js';
-export { acceptRawRequestLines } from './net/raw-lines.js';
-export { FastPathParser, passToNodeServer, interceptConnections } from './net/whole-requests.js';
-export type { FastPathRequest } from './net/whole-requests.js';
+export { ProtocolDetector } from './net/protocol-detector.js';
+export type { Http2Handler } from './net/protocol-detector.js';
+export { isWebSocketRequest, hijackConnection } from './net/hijack-connection.js';
+export { acceptRawRequestLines } from './net/raw-request-lines.js';
+export { FastPathParser, passToNodeServer, interceptConnections } from './net/fast-path.js';
+export type { FastPathRequest } from './net/fast-path.js';
 // RPC between Corral's programs
 export {
   CallError,
@@ -203,7 +203,7 @@ export {
   quoteUnitFileWord as quotedWord,
   /** @deprecated Use `shellQuote`. */
   shellQuote as shellWord,
-} from './text/words.js';
+} from './text/format.js';
 export {
   /** @deprecated Use `percentEncodeRawText`. */
   percentEncodeRawText as percentEncoded,
@@ -233,7 +233,7 @@ export {
 export {
   /** @deprecated Use `PeriodicTask`. */
   PeriodicTask as Rounds,
-} from './work/rounds.js';
+} from './work/periodic-task.js';
 export {
   /** @deprecated Use `homeDirectory`. */
   homeDirectory as ownHome,
@@ -257,7 +257,7 @@ export {
   readRawArgs as ownWords,
   /** @deprecated Use `toSpawnableArgs`. */
   toSpawnableArgs as startableWords,
-} from './machine/raw-words.js';
+} from './machine/raw-args.js';
 export {
   /** @deprecated Use `isSetByCorral`. */
   isSetByCorral as isMarked,
@@ -279,7 +279,7 @@ export {
 export {
   /** @deprecated Use `waitForDrain`. */
   waitForDrain as drained,
-} from './net/drained.js';
+} from './net/wait-for-drain.js';
 export {
   /** @deprecated Use `externalClientNumber`. */
   externalClientNumber as clientNumber,
@@ -313,29 +313,29 @@ export {
   checkHostAndOrigin as refusalOfVisit,
   /** @deprecated Use `OriginHeaders`. */
   type OriginHeaders as Visit,
-} from './net/visitors.js';
+} from './net/origin-check.js';
 export {
   /** @deprecated Use `ConnectionTracker`. */
   ConnectionTracker as Connections,
   /** @deprecated Use `reservedDescriptors`. */
   reservedDescriptors as ownDescriptors,
-} from './net/connections.js';
+} from './net/connection-tracker.js';
 export {
   /** @deprecated Use `ProtocolDetector`. */
   ProtocolDetector as Protocols,
   /** @deprecated Use `Http2Handler`. */
   type Http2Handler as TakeHttp2,
-} from './net/protocols.js';
+} from './net/protocol-detector.js';
 export {
   /** @deprecated Use `isWebSocketRequest`. */
   isWebSocketRequest as asksForWebSocket,
   /** @deprecated Use `hijackConnection`. */
   hijackConnection as takeConnection,
-} from './net/take-connection.js';
+} from './net/hijack-connection.js';
 export {
   /** @deprecated Use `acceptRawRequestLines`. */
   acceptRawRequestLines as takeRawLines,
-} from './net/raw-lines.js';
+} from './net/raw-request-lines.js';
 export {
   /** @deprecated Use `FastPathParser`. */
   FastPathParser as WholeRequests,
@@ -345,7 +345,7 @@ export {
   interceptConnections as inFrontOfNode,
   /** @deprecated Use `FastPathRequest`. */
   type FastPathRequest as WholeRequest,
-} from './net/whole-requests.js';
+} from './net/fast-path.js';
 export {
   /** @deprecated Use `callLengthMax`. */
   callLengthMax as callMax,

@@ -3,7 +3,7 @@ export { joinRemedies } from './errors/remedies.js';
 export type { NameFlag, Remedy } from './errors/remedies.js';
 export { splitLogLine } from './text/log-line.js';
 export type { LogLineParts } from './text/log-line.js';
-export { escapeControls, shellQuote } from './text/words.js';
+export { escapeControls, shellQuote } from './text/format.js';
 
 // Deprecated aliases for names that earlier releases exported.
 export {
@@ -19,4 +19,4 @@ export {
 export {
   /** @deprecated Use `shellQuote`. */
   shellQuote as shellWord,
-} from './text/words.js';
+} from './text/format.js';

@@ -12,8 +12,8 @@ import type * as https from 'node:https';
 import type { LookupFunction, Socket } from 'node:net';
 import { connect as tlsConnect, createSecureContext } from 'node:tls';
 import type { SecureContext } from 'node:tls';
-import { TooLargeError } from '../files/limited.js';
-import { withoutPassword } from '../text/words.js';
+import { TooLargeError } from '../files/read-limited.js';
+import { withoutPassword } from '../text/format.js';
 import type { DialMap } from './dial.js';
 import { serverIdentityOptions, unbracketHost } from './hosts.js';
 

@@ -1,6 +1,6 @@
 // Fakes for tests.
-export { rawFetch } from './ask.js';
-export type { RawResponse } from './ask.js';
+export { rawFetch } from './raw-fetch.js';
+export type { RawResponse } from './raw-fetch.js';
 export { browserOptions, hasBrowserFor } from './browser.js';
 export { freePort, freePorts, uniqueProcessNumber, refusingUrl } from './free-port.js';
 export { ManualClock } from './manual-clock.js';
@@ -22,7 +22,7 @@ export {
   rawFetch as ask,
   /** @deprecated Use `RawResponse`. */
   type RawResponse as Answer,
-} from './ask.js';
+} from './raw-fetch.js';
 export {
   /** @deprecated Use `uniqueProcessNumber`. */
   uniqueProcessNumber as ownNumber,

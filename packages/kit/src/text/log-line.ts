@@ -1,6 +1,6 @@
 // Formats a JSON log line from Corral's programs or etcd for human readers, as time, message and
 // fields. Piped output stays JSON.
-import { escapeControls } from './words.js';
+import { escapeControls } from './format.js';
 
 /** The parts of a log line, with control characters escaped. */
 export type LogLineParts = {

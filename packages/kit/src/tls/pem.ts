@@ -3,7 +3,7 @@
 import { X509Certificate, createPrivateKey } from 'node:crypto';
 import { DEFAULT_CIPHERS } from 'node:tls';
 import { errorMessage } from '../errors/errors.js';
-import { readLimitedSync } from '../files/limited.js';
+import { readLimitedSync } from '../files/read-limited.js';
 import { TextEncodingError, decodeText } from '../text/decode-text.js';
 
 /** A system's bundle of CAs has a few hundred KiB. */

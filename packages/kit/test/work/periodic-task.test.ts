@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { ManualClock } from '../../src/testing/manual-clock.js';
 import { RecordingLog } from '../../src/testing/recording-log.js';
-import { PeriodicTask } from '../../src/work/rounds.js';
+import { PeriodicTask } from '../../src/work/periodic-task.js';
 
 const startTask = (
   round: (clock: ManualClock) => Promise<void>,

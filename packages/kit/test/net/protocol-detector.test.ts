@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
-import { ProtocolDetector } from '../../src/net/protocols.js';
+import { ProtocolDetector } from '../../src/net/protocol-detector.js';
 
 /**
  * Sends `text` one byte at a time, each after the previous one was read. Returns the detected

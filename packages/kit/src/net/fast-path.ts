@@ -4,7 +4,7 @@
 // fast path never rejects a request and never guesses.
 import type { IncomingHttpHeaders, Server } from 'node:http';
 import type { Socket } from 'node:net';
-import { percentEncodeNonAscii, acceptRawRequestLines } from './raw-lines.js';
+import { percentEncodeNonAscii, acceptRawRequestLines } from './raw-request-lines.js';
 
 /** A complete /v2/keys request, as it was received. */
 export type FastPathRequest = {
