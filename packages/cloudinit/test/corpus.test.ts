@@ -5,8 +5,8 @@ import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { checkUserData } from '../src/check/check.js';
-import type { Finding } from '../src/check/findings.js';
-import { rules } from '../src/check/rules.js';
+import type { Finding } from '../src/check/findings/findings.js';
+import { rules } from '../src/check/findings/rules.js';
 
 const corpusDir = join(import.meta.dirname, 'corpus');
 const examplesDir = join(import.meta.dirname, '../../../examples');

@@ -9,7 +9,7 @@ import { planCloudConfig } from '../src/apply/plan.js';
 import type { Step } from '../src/apply/plan.js';
 import { rootTarget } from '../src/apply/root-target.js';
 import { substitute } from '../src/read/substitute.js';
-import { writeFileIn, temporaryDir, dumpTree } from './support/temporary.js';
+import { writeFileIn, temporaryDir, dumpTree } from './support/temporary-dir.js';
 
 const examplesDir = join(import.meta.dirname, '../../../examples/article');
 const goldenDir = join(import.meta.dirname, 'golden');

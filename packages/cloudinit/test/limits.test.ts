@@ -2,10 +2,10 @@
 import { gzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
 import { checkUserData } from '../src/check/check.js';
-import { renderPretty } from '../src/check/findings.js';
+import { renderPretty } from '../src/check/findings/findings.js';
 import { applyOnMachine, fakeMachine, runProgram } from './support/program.js';
 import { startLocalService } from './support/servers.js';
-import { writeFileIn, temporaryDir } from './support/temporary.js';
+import { writeFileIn, temporaryDir } from './support/temporary-dir.js';
 
 const mebibyte = 1024 * 1024;
 const configOfSize = (bytes: number): string => '#cloud-config\n#'.padEnd(bytes, 'x');

@@ -15,7 +15,7 @@ import {
 import type { ReferenceEntry } from '@corral/cloudinit';
 import { TextEncodingError, checkHostAndOrigin } from '@corral/kit';
 import { page } from '#page';
-import type { CheckResponse } from './answer.js';
+import type { CheckResponse } from './check-response.js';
 import { textBytesMax, tooLargeMessage } from './limits.js';
 import { commonHeaders, pagePolicy } from './page-headers.js';
 import { runWithTimeout } from './time-limit.js';

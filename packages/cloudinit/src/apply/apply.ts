@@ -4,8 +4,8 @@ import { errorMessage } from '@corral/kit';
 import type { Logger } from '@corral/kit';
 import { UnitError } from '@corral/units';
 import { CloudinitError } from '../read/errors.js';
-import { authorize, importKeys, describeKeySource } from './keys.js';
-import type { FetchKeys } from './keys.js';
+import { authorize, importKeys, describeKeySource } from './ssh-keys.js';
+import type { FetchKeys } from './ssh-keys.js';
 import type { Step } from './plan.js';
 import type { Target } from './target.js';
 

@@ -21,7 +21,7 @@ import { authorizeKeys, ensureUser, ownerIds } from './accounts.js';
 import type { RootFiles } from './accounts.js';
 import { CloudinitError } from '../read/errors.js';
 import { limits } from '../read/limits.js';
-import { coreosDir } from './coreos-folder.js';
+import { coreosDir } from './coreos-dir.js';
 import type { Target } from './target.js';
 
 export type RootTargetOptions = {

@@ -3,9 +3,9 @@
 import { parseUserData } from './parse.js';
 import type { ParseOptions, UserData } from './parse.js';
 import { splitLinesCached } from '../read/text-lines.js';
-import { compareByPosition, findWordEnd } from './findings.js';
-import type { Finding } from './findings.js';
-import type { RuleId } from './rules.js';
+import { compareByPosition, findWordEnd } from './findings/findings.js';
+import type { Finding } from './findings/findings.js';
+import type { RuleId } from './findings/rules.js';
 
 export type Check = {
   readonly kind: UserData['kind'];

@@ -1,19 +1,19 @@
 // Parses user-data: determines its kind, decodes it if it is a cloud-config, and collects all findings.
 import type { CloudConfig } from '../config/cloud-config.js';
-import { decodeConfig } from '../config/config.js';
+import { decodeConfig } from '../config/decode.js';
 import type { Release } from '../config/schema.js';
-import { findLookalike, describeCharacter } from '../read/characters.js';
+import { findLookalike, describeCharacter } from '../read/lookalikes.js';
 import { splitLinesCached } from '../read/text-lines.js';
 import type { Position } from '../read/tree-node.js';
 import { readTree } from '../read/tree.js';
 import { isIgnition } from '../read/user-data.js';
-import { unwrap } from '../read/wrapping.js';
-import type { Note } from '../read/wrapping.js';
-import { collectAdvice } from './advice.js';
-import { compareByPosition } from './findings.js';
-import type { Finding } from './findings.js';
-import type { RuleId } from './rules.js';
-import { validateTree } from './validate.js';
+import { unwrap } from '../read/unwrap.js';
+import type { Note } from '../read/unwrap.js';
+import { collectAdvice } from './advice/advice.js';
+import { compareByPosition } from './findings/findings.js';
+import type { Finding } from './findings/findings.js';
+import type { RuleId } from './findings/rules.js';
+import { validateTree } from './validator/validate.js';
 
 export type UserData =
   | {

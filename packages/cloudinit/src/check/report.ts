@@ -1,7 +1,7 @@
 // The JSON report of a check, for other programs. Fields may be added, but never changed or removed.
 import type { Check } from './check.js';
-import type { Severity } from './rule.js';
-import type { RuleId } from './rules.js';
+import type { Severity } from './findings/rule.js';
+import type { RuleId } from './findings/rules.js';
 
 export type CheckedFile = { readonly file: string; readonly check: Check };
 

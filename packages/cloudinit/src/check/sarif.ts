@@ -1,9 +1,9 @@
 // Formats the findings of a check as SARIF 2.1.0, which code hosting sites display inline in a diff.
 import { posix } from 'node:path';
-import type { Finding } from './findings.js';
-import type { Severity } from './rule.js';
+import type { Finding } from './findings/findings.js';
+import type { Severity } from './findings/rule.js';
 import type { CheckedFile } from './report.js';
-import { rules } from './rules.js';
+import { rules } from './findings/rules.js';
 
 type SarifText = { readonly text: string };
 type Level = 'error' | 'warning' | 'note';

@@ -1,6 +1,6 @@
 // Compares two plans by their effects on a node. Secrets are compared, but hidden in the output.
 import type { Step } from '../apply/plan.js';
-import { diffLines } from './changed-lines.js';
+import { diffLines } from './diff-lines.js';
 import { computeEffects } from './effects.js';
 import type { Effect, EffectKind } from './effects.js';
 import { hideSecrets, isSecretName, redactedText, redactLines } from './secrets.js';

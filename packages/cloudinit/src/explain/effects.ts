@@ -2,12 +2,12 @@
 // setting. Two plans with equal effects produce equal nodes, however their cloud-configs are
 // written.
 import { posix } from 'node:path';
-import { describeKeySource } from '../apply/keys.js';
+import { describeKeySource } from '../apply/ssh-keys.js';
 import type { Step } from '../apply/plan.js';
 import type { UserConfig } from '../config/cloud-config.js';
 import { parseGeneratedDropIn } from './settings.js';
-import { isBuiltinUser, formatKeyName, formatModeAndOwner } from './step-words.js';
-import { parseUnitPath } from './unit-place.js';
+import { isBuiltinUser, formatKeyName, formatModeAndOwner } from './step-descriptions.js';
+import { parseUnitPath } from './unit-path.js';
 
 export type EffectKind =
   | 'hostname'

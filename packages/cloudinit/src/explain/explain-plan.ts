@@ -1,7 +1,7 @@
 // Describes the steps of a plan in English, as data for terminals, web pages and programs. The
 // descriptions never contain secrets.
 import { escapeControls } from '@corral/kit';
-import { describeKeySource } from '../apply/keys.js';
+import { describeKeySource } from '../apply/ssh-keys.js';
 import { planCloudConfig } from '../apply/plan.js';
 import type { Step } from '../apply/plan.js';
 import type { CloudConfig } from '../config/cloud-config.js';
@@ -12,8 +12,8 @@ import {
   describeKeys,
   formatModeAndOwner,
   describeUser,
-} from './step-words.js';
-import { parseUnitPath } from './unit-place.js';
+} from './step-descriptions.js';
+import { parseUnitPath } from './unit-path.js';
 import { parseGeneratedDropIn, redactSetting } from './settings.js';
 import type { Setting } from './settings.js';
 

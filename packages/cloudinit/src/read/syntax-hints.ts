@@ -1,6 +1,6 @@
 // Turns a YAML syntax error into advice for the file's author: which line is at fault, and how to
 // fix it.
-import { explainCharacter, findSyntaxLookalike } from './characters.js';
+import { explainCharacter, findSyntaxLookalike } from './lookalikes.js';
 import type { Position } from './tree-node.js';
 import type { YamlLines } from './yaml-lines.js';
 

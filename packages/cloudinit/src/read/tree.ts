@@ -3,7 +3,7 @@
 // so that no input can exhaust resources.
 import { readLibraryTree } from './library-tree.js';
 import { formatMebibytes, limits } from './limits.js';
-import { readFastTree } from './plain-tree.js';
+import { readFastTree } from './fast-tree.js';
 import type { MapEntry, TreeNode } from './tree-node.js';
 import { YamlProblem, checkControlCharacters } from './yaml-problems.js';
 

@@ -4,8 +4,8 @@ import { decodeText } from '@corral/kit';
 import { gunzip } from './content.js';
 import { CloudinitError } from './errors.js';
 import { formatMebibytes, limits } from './limits.js';
-import { byteOrderMarkNote } from './wrapping.js';
-import type { Note } from './wrapping.js';
+import { byteOrderMarkNote } from './unwrap.js';
+import type { Note } from './unwrap.js';
 
 /** The maximum number of bytes of user-data to read from a file or stream. */
 export const userDataBytesMax: number = limits.textBytes;

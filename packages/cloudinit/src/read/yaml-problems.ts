@@ -2,7 +2,7 @@
 // the original prints. That number is 0-based for scanner errors, and always 1 for errors in later
 // phases.
 import type { Document, LineCounter } from 'yaml';
-import { describeCharacter } from './characters.js';
+import { describeCharacter } from './lookalikes.js';
 import { explainSyntax } from './syntax-hints.js';
 import type { Position, TreeNode } from './tree-node.js';
 import { YamlLines } from './yaml-lines.js';

@@ -2,7 +2,7 @@
 // (coreos-cloudinit 1.9.3, coreos-cloudinit.go)
 import { backoff } from '@corral/kit';
 import type { Clock } from '@corral/kit';
-import type { DataSource } from './source.js';
+import type { DataSource } from './data-source.js';
 
 const timeoutMs = 5 * 60_000;
 

@@ -5,8 +5,8 @@ import { resolveInRoot } from '@corral/units';
 import { limits } from '../read/limits.js';
 import { readFileIfExists, checkPathAvailability } from './files.js';
 import { parseJson, getString, getPath } from './json.js';
-import { emptyMetadata } from './source.js';
-import type { Metadata, DataSource } from './source.js';
+import { emptyMetadata } from './data-source.js';
+import type { Metadata, DataSource } from './data-source.js';
 
 export function configDriveSource(mountDir: string): DataSource {
   const openstackDir = join(mountDir, 'openstack');

@@ -7,7 +7,7 @@ import type { DecodedUserData } from '../read/user-data.js';
 import { chooseSource } from './choose.js';
 import { openSource } from './open.js';
 import type { SourceChoice } from './open.js';
-import type { DataSource, Dependencies } from './source.js';
+import type { DataSource, Dependencies } from './data-source.js';
 
 export type FetchedUserData = {
   readonly source: DataSource;

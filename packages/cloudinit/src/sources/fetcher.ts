@@ -12,7 +12,7 @@ import type { HttpResponse, HttpOptions } from '@corral/kit/http';
 import { CloudinitError } from '../read/errors.js';
 import { limits } from '../read/limits.js';
 import { proxyFromEnvironment } from './proxy.js';
-import type { Dependencies } from './source.js';
+import type { Dependencies } from './data-source.js';
 
 export type Headers = Readonly<Record<string, string>>;
 

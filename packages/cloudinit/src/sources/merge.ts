@@ -2,7 +2,7 @@
 // coreos-cloudinit.go, mergeConfigs)
 import type { CloudConfig } from '../config/cloud-config.js';
 import type { Addresses } from '../read/substitute.js';
-import type { Metadata } from './source.js';
+import type { Metadata } from './data-source.js';
 
 /** The hostname in the user-data takes precedence. The SSH keys of both are combined. */
 export function mergeMetadata(

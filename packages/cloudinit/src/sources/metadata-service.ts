@@ -6,8 +6,8 @@ import { limits } from '../read/limits.js';
 import type { Addresses } from '../read/substitute.js';
 import type { Fetcher, Headers } from './fetcher.js';
 import { getArray, parseJson, getString, getPath } from './json.js';
-import { emptyMetadata } from './source.js';
-import type { Metadata, DataSource } from './source.js';
+import { emptyMetadata } from './data-source.js';
+import type { Metadata, DataSource } from './data-source.js';
 
 type Service = {
   readonly type: string;

@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import type { Fetcher } from './fetcher.js';
 import type { ServiceName } from './metadata-service.js';
-import type { DataSource, Dependencies } from './source.js';
+import type { DataSource, Dependencies } from './data-source.js';
 
 export type SourceChoice = {
   readonly flag:
@@ -31,7 +31,7 @@ export async function openSource(
   const productFile = join(root, 'sys/class/dmi/id/product_name');
   const createFetcher = async (): Promise<Fetcher> =>
     new (await import('./fetcher.js')).Fetcher(dependencies);
-  const importSimpleSources = () => import('./plain.js');
+  const importSimpleSources = () => import('./simple-sources.js');
   const openService = async (name: ServiceName): Promise<DataSource> =>
     (await import('./metadata-service.js')).serviceSource(name, value, await createFetcher());
   switch (flag) {

@@ -4,7 +4,7 @@ import { withoutPassword } from '@corral/kit';
 import type { KeySource } from '../config/cloud-config.js';
 import { Fetcher } from './fetcher.js';
 import { parseJson, getString } from './json.js';
-import type { Dependencies } from './source.js';
+import type { Dependencies } from './data-source.js';
 
 export async function fetchKeys(
   source: KeySource,

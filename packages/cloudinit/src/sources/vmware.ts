@@ -9,7 +9,7 @@ import type { Addresses } from '../read/substitute.js';
 import { parseCidr } from '../netconf/addresses.js';
 import type { Fetcher } from './fetcher.js';
 import { readFileIfExists, checkPathAvailability } from './files.js';
-import type { Metadata, DataSource } from './source.js';
+import type { Metadata, DataSource } from './data-source.js';
 import { findElements, parseXml } from './xml.js';
 
 /** Reads a key, given without its `guestinfo.` prefix. Resolves to '' if the key is not set. */

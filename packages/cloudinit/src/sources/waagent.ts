@@ -5,8 +5,8 @@ import { decodeText, errorMessage } from '@corral/kit';
 import { parseAddress } from '../netconf/addresses.js';
 import { limits } from '../read/limits.js';
 import { readFileIfExists, checkPathAvailability } from './files.js';
-import { emptyMetadata } from './source.js';
-import type { Metadata, DataSource } from './source.js';
+import { emptyMetadata } from './data-source.js';
+import type { Metadata, DataSource } from './data-source.js';
 import { findElements, parseXml } from './xml.js';
 
 export function waagentSource(agentDir: string): DataSource {

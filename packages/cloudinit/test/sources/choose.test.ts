@@ -2,7 +2,7 @@
 import { ManualClock } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { chooseSource } from '../../src/sources/choose.js';
-import type { DataSource } from '../../src/sources/source.js';
+import type { DataSource } from '../../src/sources/data-source.js';
 
 /** A source that becomes available at `availableAtMs`, and records the time of each check. */
 function fakeSource(type: string, clock: ManualClock, availableAtMs: number, mayAppear = true) {

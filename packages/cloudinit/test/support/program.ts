@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { ManualClock } from '@corral/kit/testing';
 import type { ProgramResult, ProgramRunner } from '@corral/units';
 import { runCloudinit } from '../../src/program/run.js';
-import type { Machine } from '../../src/sources/source.js';
-import { writeFileIn, temporaryDir, dumpTree } from './temporary.js';
+import type { Machine } from '../../src/sources/data-source.js';
+import { writeFileIn, temporaryDir, dumpTree } from './temporary-dir.js';
 
 export type Result = {
   readonly code: number | null;

@@ -2,11 +2,11 @@
 // undo, input methods, screen reader and mobile support, and a Tab key that moves the focus. An
 // editor library would reimplement all that, add a few hundred kilobytes, and risk conflicts with
 // the page's styles.
-import type { ResponseFinding } from '../answer.js';
-import { HighlightLayer } from './drawn-text.js';
-import { toMark } from './pieces.js';
-import type { Mark } from './pieces.js';
-import { indentAfter, indentLines, outdentLines } from './typing.js';
+import type { ResponseFinding } from '../check-response.js';
+import { HighlightLayer } from './highlight-layer.js';
+import { toMark } from './segments.js';
+import type { Mark } from './segments.js';
+import { indentAfter, indentLines, outdentLines } from './indentation.js';
 
 export type TextLocation = {
   readonly line: number;

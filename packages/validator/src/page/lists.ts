@@ -1,6 +1,6 @@
 // Renders the lists of findings and plan steps next to the editor. User input is only ever inserted
 // as text, never as HTML.
-import type { ResponseFinding, PlannedStep } from '../answer.js';
+import type { ResponseFinding, PlannedStep } from '../check-response.js';
 import { formatLocation } from './report.js';
 
 /** `onSelect` jumps to the finding's location. */

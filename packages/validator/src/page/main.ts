@@ -1,8 +1,8 @@
 // The entry point of the page, which shows the editor, the server's findings, and what a node would
 // do with the config.
-import type { ResponseFinding, CheckResponse } from '../answer.js';
-import { requestCheck } from './ask.js';
-import { copyText } from './copy.js';
+import type { ResponseFinding, CheckResponse } from '../check-response.js';
+import { requestCheck } from './request-check.js';
+import { copyText } from './clipboard.js';
 import { Editor } from './editor.js';
 import { examples } from './examples.js';
 import { readTextFile, handleDroppedFiles } from './files.js';

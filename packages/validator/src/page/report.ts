@@ -1,5 +1,5 @@
 // Selects and formats findings: the summary line, and a plain-text report for an email or a ticket.
-import type { ResponseFinding, Severity } from '../answer.js';
+import type { ResponseFinding, Severity } from '../check-response.js';
 
 const severities = ['error', 'warning', 'info'] as const;
 const plurals = { error: 'errors', warning: 'warnings', info: 'notes' } as const;

@@ -1,0 +1,91 @@
+// Advice about the document as a whole: content that does not match its header, and parts that are
+// ignored.
+import type { MapEntry, MapNode, Position, TreeNode } from '../../read/tree-node.js';
+import type { Advice } from '../findings/findings.js';
+import type { Source } from '../findings/source.js';
+
+/** Keys of Container Linux Configs and Ignition configs that a cloud-config does not have. */
+const foreignConfigKeys = new Set(['passwd', 'systemd', 'storage', 'networkd', 'ignition']);
+
+export function adviseOnDocument(root: TreeNode, source: Source): Advice[] {
+  return [
+    ...adviseOnSecondDocument(source),
+    ...adviseOnDocumentKind(root, source),
+    ...adviseOnDuplicateKeys(root),
+  ];
+}
+
+/** Only the first YAML document is read. */
+function adviseOnSecondDocument({ lines }: Source): Advice[] {
+  const hasContent = (line: string): boolean => !/^\s*(#|$)/.test(line);
+  const start = lines.findIndex((line) => hasContent(line) && !/^---/.test(line));
+  if (start < 0) return [];
+  const end = lines.findIndex((line, i) => i > start && /^(---|\.\.\.)(\s|$)/.test(line));
+  if (end < 0 || !lines.some((line, i) => i > end && hasContent(line))) return [];
+  const message = 'this line starts a second YAML document: everything after it is ignored';
+  return [
+    { rule: 'second-document', position: { line: end + 1, column: 1 }, message, hint: 'remove it' },
+  ];
+}
+
+function adviseOnDocumentKind(root: TreeNode, source: Source): Advice[] {
+  const { kind, position } = root;
+  if (kind === 'null') return [];
+  if (kind !== 'map') {
+    // A body without any colon is valid YAML, but contains no settings.
+    const hint = 'write each setting as a key, a colon, a space and a value';
+    const message = `this is a ${kind === 'list' ? 'list' : 'string'}, so the file has no settings`;
+    return [{ rule: 'no-settings', position, message, hint }];
+  }
+  const foreignEntry = root.entries.find(({ key }) => foreignConfigKeys.has(key));
+  if (foreignEntry === undefined) return [];
+  const isIgnition = root.entries.some(({ key }) => key === 'ignition');
+  const configKind = isIgnition ? 'an Ignition config' : 'a Container Linux Config';
+  const message = `this line declares a cloud-config, but the content is ${configKind}`;
+  const alternative = isIgnition
+    ? 'remove this line'
+    : 'remove this line and convert the file with ct';
+  const hint = `use users, write_files and coreos instead, or ${alternative}`;
+  const line = source.lines.findIndex((sourceLine) => sourceLine.startsWith('#cloud-config')) + 1;
+  return [
+    { rule: 'other-config', position: { line: Math.max(1, line), column: 1 }, message, hint },
+  ];
+}
+
+/** Reports keys that appear more than once in the same map. */
+function adviseOnDuplicateKeys(root: TreeNode): Advice[] {
+  const advice: Advice[] = [];
+  // The last occurrence of each key. All maps share this table, because a file may contain
+  // thousands of maps.
+  const lastOccurrences = new Map<string, { map: MapNode; position: Position }>();
+  const visit = (node: TreeNode): void => {
+    if (node.kind === 'list') for (const item of node.items) visit(item);
+    if (node.kind !== 'map') return;
+    for (const entry of node.entries) {
+      const previous = lastOccurrences.get(entry.key);
+      if (previous === undefined) {
+        lastOccurrences.set(entry.key, { map: node, position: entry.keyPosition });
+        continue;
+      }
+      if (previous.map === node) advice.push(describeDuplicateKey(entry, previous.position));
+      previous.map = node;
+      previous.position = entry.keyPosition;
+    }
+    for (const { value } of node.entries) visit(value);
+  };
+  visit(root);
+  return advice;
+}
+
+function describeDuplicateKey(
+  { key, rawKey, keyPosition, value }: MapEntry,
+  previousPosition: Position,
+): Advice {
+  const prefix = `"${rawKey ?? key}" also appears on line ${previousPosition.line}`;
+  if (value.kind === 'scalar' || value.kind === 'null') {
+    const message = `${prefix}: only this value is used`;
+    return { rule: 'key-given-twice', position: keyPosition, message, hint: 'remove one of them' };
+  }
+  const message = `${prefix}: CoreOS merges the two, but other programs read only one`;
+  return { rule: 'key-repeated', position: keyPosition, message, hint: 'merge them' };
+}

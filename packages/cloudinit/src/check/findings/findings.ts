@@ -1,0 +1,134 @@
+// Findings about user-data, each with its source position, and their human-readable rendering as an
+// annotated source excerpt.
+import { escapeControls } from '@corral/kit';
+import { splitLinesCached } from '../../read/text-lines.js';
+import type { Severity } from './rule.js';
+import type { RuleId } from './rules.js';
+import type { Span } from './source.js';
+
+export type Finding = {
+  readonly rule: RuleId;
+  readonly severity: Severity;
+  /** 1-based. 0 refers to the whole document. */
+  readonly line: number;
+  readonly column: number;
+  /** The column after the last character of the finding. Absent if the extent has not been determined. */
+  readonly endColumn?: number;
+  /** The line number in the original coreos-cloudinit's report, which comes from a text search or is 0-based. */
+  readonly referenceLine: number;
+  readonly message: string;
+  /** The original coreos-cloudinit's wording, if `message` improves on it. */
+  readonly referenceMessage?: string;
+  /** A suggested fix. Any lines after the first are text to paste. */
+  readonly hint: string | undefined;
+};
+
+export function compareByPosition(a: Finding, b: Finding): number {
+  return a.line - b.line || a.column - b.column;
+}
+
+/** Up to this many identical findings are shown individually. */
+const identicalFindingsShownMax = 20;
+
+/** A finding to display. `others` holds the line numbers of the identical findings that it represents. */
+export type FindingGroup = { readonly finding: Finding; readonly others: readonly number[] };
+
+/**
+ * If more than `identicalFindingsShownMax` findings have the same message and hint, collapses them
+ * into the first one.
+ */
+export function groupFindings(findings: readonly Finding[]): readonly FindingGroup[] {
+  const groups = new Map<string, Finding[]>();
+  const groupByIndex = findings.map((finding) => {
+    const groupKey = `${finding.message}\n${finding.hint ?? ''}`;
+    const group = groups.get(groupKey) ?? [];
+    if (group.push(finding) === 1) groups.set(groupKey, group);
+    return group;
+  });
+  return findings.flatMap((finding, i): FindingGroup[] => {
+    const group = groupByIndex[i] ?? [];
+    if (group.length <= identicalFindingsShownMax) return [{ finding, others: [] }];
+    if (group[0] !== finding) return [];
+    return [{ finding, others: group.slice(1).map(({ line }) => line) }];
+  });
+}
+
+/**
+ * Longer lines are truncated, because one line may have thousands of findings, and each would
+ * repeat the whole line.
+ */
+const lineLengthMax = 2_000;
+const excerptLength = 160;
+
+/** The leading ellipsis replaces the first character of the excerpt, so that columns stay aligned. */
+function truncateLine(line: string, from: number): string {
+  if (line.length <= lineLengthMax) return line;
+  const end = from + excerptLength;
+  const visiblePart = from === 0 ? line.slice(0, end) : `…${line.slice(from + 1, end)}`;
+  return end < line.length ? `${visiblePart}…` : visiblePart;
+}
+
+/**
+ * Renders the location and message, then the preceding and the offending line with carets
+ * underneath, then the lines of identical findings.
+ */
+export function renderPretty(
+  finding: Finding,
+  text: string,
+  file: string,
+  otherLineNumbers: readonly number[] = [],
+): string {
+  const { line, column, severity, message, hint } = finding;
+  const lines = splitLinesCached(text);
+  const location = line === 0 ? file : `${file}:${line}:${column}`;
+  const output = [escapeControls(`${location}  ${severity}: ${message}`)];
+  const width = String(line).length;
+  const skippedColumns =
+    (lines[line - 1] ?? '').length > lineLengthMax
+      ? Math.max(0, column - 1 - excerptLength / 2)
+      : 0;
+  for (const lineNumber of [line - 1, line]) {
+    const source = lines[lineNumber - 1];
+    if (lineNumber < 1 || source === undefined) continue;
+    output.push(
+      `  ${String(lineNumber).padStart(width)} | ${sanitizeLine(truncateLine(source, lineNumber === line ? skippedColumns : 0))}`.trimEnd(),
+    );
+  }
+  if (line > 0) {
+    const { endColumn = findWordEnd(lines[line - 1] ?? '', column) } = finding;
+    const carets = '^'.repeat(Math.min(endColumn - column, lineLengthMax));
+    const [firstHintLine = '', ...otherHintLines] = hint?.split('\n').map(escapeControls) ?? [];
+    const margin = `  ${' '.repeat(width)} |`;
+    const caretLine = `${' '.repeat(Math.max(0, column - 1 - skippedColumns))}${carets} ${firstHintLine}`;
+    output.push(
+      `${margin} ${caretLine}`.trimEnd(),
+      ...otherHintLines.map((text) => `${margin} ${text}`),
+    );
+  }
+  if (otherLineNumbers.length > 0) {
+    const otherLines = [...new Set(otherLineNumbers)];
+    const lineList = `${otherLines.length === 1 ? 'line' : 'lines'} ${otherLines.join(', ')}`;
+    output.push(`  ${otherLineNumbers.length} more like this on ${lineList}`);
+  }
+  return output.join('\n');
+}
+
+/** Returns the column after the word that starts at `column`. The word is at least one character long. */
+export function findWordEnd(line: string, column: number): number {
+  const word = /^[^\s:]+/.exec(line.slice(column - 1))?.[0] ?? '';
+  // Exclude trailing commas and the closing brackets of a flow collection.
+  return column + Math.max(1, word.replace(/(?<![,\]}])[,\]}]+$/, '').length);
+}
+
+/** Replaces each tab with one space, so that the carets line up, and each control character with "?". */
+function sanitizeLine(line: string): string {
+  if (/^[ -~]*$/.test(line)) return line;
+  return line.replaceAll('\t', ' ').replace(/\p{Cc}/gu, '?');
+}
+
+export type Advice = {
+  readonly rule: RuleId;
+  readonly position: Span;
+  readonly message: string;
+  readonly hint?: string | undefined;
+};

@@ -1,0 +1,69 @@
+// Reproduces the line numbers in the original coreos-cloudinit's report. The original does not get
+// positions from its parser. It searches the text for something that looks like the key or list
+// item, and reports line 0 if the search fails.
+import { splitLinesCached } from '../../read/text-lines.js';
+
+/** A key as written in the source, or a list index. Undefined if no text could match. */
+export type PathPart = string | number | undefined;
+
+/** The path to a node, as a linked list from the node to the root. */
+export type Path = {
+  readonly part: PathPart;
+  readonly parent: Path | undefined;
+  /** Caches the line of this node, because the search for each descendant starts there. */
+  referenceLine: number | undefined;
+};
+
+/** Finds the line of a node the way coreos-cloudinit 1.9.3 does. */
+export class ReferenceLines {
+  /** Maps the text before a line's first colon to the 1-based numbers of such lines, in ascending order. */
+  readonly #linesByKey = new Map<string, number[]>();
+  readonly #listItemLines: number[] = [];
+
+  constructor(text: string) {
+    let lineNumber = 0;
+    for (const line of splitLinesCached(text)) {
+      lineNumber += 1;
+      let start = 0;
+      while (line[start] === ' ') start += 1;
+      if (line[start] === '-') {
+        this.#listItemLines.push(lineNumber);
+        start += line[start + 1] === ' ' ? 2 : 1;
+      }
+      const colon = line.indexOf(':', start);
+      if (colon < 0) continue;
+      const key = line.slice(start, colon);
+      const keyLines = this.#linesByKey.get(key);
+      if (keyLines === undefined) this.#linesByKey.set(key, [lineNumber]);
+      else keyLines.push(lineNumber);
+    }
+  }
+
+  /** Returns the 1-based line of the node at `path`, or 0 if the search fails. */
+  lineOf(path: Path): number {
+    path.referenceLine ??= this.#find(path);
+    return path.referenceLine;
+  }
+
+  #find({ part, parent }: Path): number {
+    const startLine = parent === undefined ? 1 : this.lineOf(parent);
+    if (startLine === 0 || part === undefined) return 0;
+    if (typeof part === 'string') {
+      const lines = this.#linesByKey.get(part) ?? [];
+      return lines[lowerBound(lines, startLine)] ?? 0;
+    }
+    return this.#listItemLines[lowerBound(this.#listItemLines, startLine) + part] ?? 0;
+  }
+}
+
+/** Binary search for the index of the first entry in the sorted `lines` that is at least `startLine`. */
+function lowerBound(lines: readonly number[], startLine: number): number {
+  let low = 0;
+  let high = lines.length;
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if ((lines[middle] ?? 0) < startLine) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}

@@ -1,0 +1,125 @@
+import { lstatSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { applyPlan } from '../../src/apply/apply.js';
+import { findSshKeyProblem } from '../../src/check/advice/ssh-key.js';
+import { rootTarget } from '../../src/apply/root-target.js';
+import { planBody } from '../support/cloud-config.js';
+import { writeFileIn, temporaryDir, readFileIn } from '../support/temporary-dir.js';
+
+async function apply(root: string, body: string, sshKeyName?: string): Promise<readonly string[]> {
+  const target = rootTarget({ root, ...(sshKeyName === undefined ? {} : { sshKeyName }) });
+  return (await applyPlan(planBody(body), target)).lines;
+}
+
+function findEntry(root: string, path: string, name: string): string | undefined {
+  const lines = readFileIn(root, path).split('\n');
+  return lines.find((line) => line.startsWith(`${name}:`));
+}
+
+describe('creating a user', () => {
+  it('adds the user to passwd, shadow and group, with a user group and a home directory', async () => {
+    using dir = temporaryDir();
+
+    const lines = await apply(
+      dir.path,
+      'users: [{name: bob, passwd: $6$x, gecos: Bob B, groups: [sudo, docker], shell: /bin/sh}]\n',
+    );
+
+    expect(lines).toContain("Creating user 'bob'");
+    expect(findEntry(dir.path, 'etc/passwd', 'bob')).toBe(
+      'bob:x:1000:1000:Bob B:/home/bob:/bin/sh',
+    );
+    expect(findEntry(dir.path, 'etc/shadow', 'bob')).toBe('bob:$6$x:15887:0:99999:7:::');
+    expect(findEntry(dir.path, 'etc/group', 'bob')).toBe('bob:x:1000:');
+    expect(findEntry(dir.path, 'etc/group', 'sudo')).toBe('sudo:x:150:core,bob');
+    expect(findEntry(dir.path, 'etc/group', 'docker')).toBe('docker:x:233:core,bob');
+    expect(findEntry(dir.path, 'etc/passwd', 'core')).toBe('core:x:500:500::/home/core:/bin/bash');
+    expect(lstatSync(join(dir.path, 'home/bob')).isDirectory()).toBe(true);
+    expect(lstatSync(join(dir.path, 'etc/shadow')).mode & 0o777).toBe(0o600);
+  });
+
+  it('creates a system user with a primary group and no home directory', async () => {
+    using dir = temporaryDir();
+
+    await apply(
+      dir.path,
+      'users: [{name: d, system: yes, no-create-home: on, primary-group: wheel, homedir: /var/../d}]\n',
+    );
+
+    expect(findEntry(dir.path, 'etc/passwd', 'd')).toBe('d:x:100:10::/d:/bin/bash');
+    expect(findEntry(dir.path, 'etc/shadow', 'd')).toMatch(/^d:\*:/);
+    expect(() => lstatSync(join(dir.path, 'd'))).toThrow(/ENOENT/);
+  });
+
+  it.each([
+    ['{name: b, groups: [nope]}', "line 2: Failed creating user 'b': group 'nope' does not exist"],
+    ['{name: "a:0"}', "line 2: Failed creating user 'a:0': invalid user name 'a:0'"],
+    ['{name: ../b}', "line 2: Failed creating user '../b': invalid user name '../b'"],
+    [
+      '{name: b, gecos: "x:0:0"}',
+      'line 2: Failed creating user \'b\': invalid gecos: it contains ":" or a line break',
+    ],
+    [
+      '{name: b, passwd: "x\\nroot::"}',
+      'line 2: Failed creating user \'b\': invalid passwd: it contains ":" or a line break',
+    ],
+  ])('rejects the user %s', async (user, message) => {
+    using dir = temporaryDir();
+
+    await expect(apply(dir.path, `users: [${user}]\n`)).rejects.toMatchObject({
+      code: 'E_APPLY',
+      message,
+    });
+  });
+});
+
+describe('updating an existing user', () => {
+  it('sets the password and SSH keys, and ignores the other fields', async () => {
+    using dir = temporaryDir();
+
+    const lines = await apply(
+      dir.path,
+      'users: [{name: core, passwd: HASH, shell: /bin/no, ssh-authorized-keys: [k1, " k2 "]}]\n',
+    );
+
+    expect(lines).toContain("User 'core' exists, ignoring creation-time fields");
+    expect(findEntry(dir.path, 'etc/shadow', 'core')).toMatch(/^core:HASH:/);
+    expect(readFileIn(dir.path, 'home/core/.ssh/authorized_keys')).toBe('k1\nk2\n');
+  });
+});
+
+describe('SSH keys', () => {
+  it('replaces the named key set, and writes all key sets to authorized_keys', async () => {
+    using dir = temporaryDir();
+    const keysPath = 'home/core/.ssh/authorized_keys';
+    writeFileIn(dir.path, `${keysPath}.d/admin`, 'a1\n');
+
+    await apply(dir.path, 'ssh_authorized_keys: [b1]\n', 'mine');
+    await apply(dir.path, 'ssh_authorized_keys: [b2]\n', 'mine');
+
+    expect(readFileIn(dir.path, keysPath)).toBe('a1\nb2\n');
+    expect(lstatSync(join(dir.path, keysPath)).mode & 0o777).toBe(0o600);
+  });
+
+  it('rejects a key set name that is not a file name', () => {
+    using dir = temporaryDir();
+
+    expect(() => rootTarget({ root: dir.path, sshKeyName: '../x' })).toThrow(
+      expect.objectContaining({ code: 'E_APPLY' }),
+    );
+  });
+
+  it.each([
+    ['ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAABAgMEBQYHCAkKCwwNDg8QERITFBUWFxgZGhscHR4f', undefined],
+    ['ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIDx0 me@laptop', 'the key is truncated'],
+    ['ssh-rsa AAAAB3NzaC1yc2EAAAADAQABAAABAQC7', 'the key is truncated'],
+    ['ssh-rsa AAAAB3NzaC1yc2EAA', 'the key is truncated'],
+    ['ssh-rsa AAAA', 'the key data does not match the key type'],
+    ['ssh-rsa 121313dqx1e123e12… user@my_mac', '"121313dqx1e123e12…" is not base64'],
+    ['hello', '"hello" is not a key type'],
+    ['ssh-rsa AAAAC3NzaC1lZDI1NTE5AAAAIDx0', 'the key data does not match the key type'],
+  ])('validates the key %s (problem: %s)', (key, reason) => {
+    expect(findSshKeyProblem(key)).toBe(reason);
+  });
+});

@@ -1,0 +1,98 @@
+// Tests the results of a check as programs consume them: one list of findings per file, and the
+// JSON report.
+import { describe, expect, it } from 'vitest';
+import { checkUserData } from '../../src/check/check.js';
+import { checkReport } from '../../src/check/report.js';
+
+const text = '#cloud-config\nhostname: $name\ncoreos:\n  write-files: []\n  units: [{name: web}]\n';
+
+describe('checkUserData', () => {
+  it('merges validator findings and advice by position, without duplicates', () => {
+    const { kind, isValid, findings } = checkUserData(text);
+
+    expect([kind, isValid]).toEqual(['cloud-config', false]);
+    expect(
+      findings.map((finding) => [finding.line, finding.column, finding.endColumn, finding.rule]),
+    ).toEqual([
+      [2, 11, 16, 'unknown-variable'],
+      [4, 3, 14, 'unknown-key'],
+      [5, 18, 21, 'unit-name'],
+    ]);
+  });
+
+  it.each([
+    ['cloud-config', true, '#cloud-config\nhostname: $name\n'],
+    ['cloud-config', false, '#cloud-config\nhostnam: a\n'],
+    ['error', false, '#cloud-config\na: b: c\n'],
+    ['error', false, 'hostname: a\n'],
+    ['script', false, '#!/bin/sh\n'],
+    ['ignition', false, '{"ignition": {"version": "2.0.0"}}'],
+    ['empty', false, ''],
+  ])('returns kind %s, isValid %s and exactly one finding for %j', (kind, isValid, input) => {
+    const check = checkUserData(input);
+
+    expect([check.kind, check.isValid]).toEqual([kind, isValid]);
+    expect(check.findings).toHaveLength(1);
+  });
+});
+
+describe('checkReport', () => {
+  it('lists each file with its findings', () => {
+    const files = [
+      { file: 'a.yaml', check: checkUserData('#cloud-config\nhostname: a\n') },
+      { file: 'b.yaml', check: checkUserData('#cloud-config\nhostnam: a\n') },
+    ];
+
+    expect(checkReport(files)).toEqual({
+      schema: 1,
+      valid: false,
+      files: [
+        { file: 'a.yaml', kind: 'cloud-config', valid: true, findings: [] },
+        {
+          file: 'b.yaml',
+          kind: 'cloud-config',
+          valid: false,
+          findings: [
+            {
+              severity: 'error',
+              rule: 'unknown-key',
+              line: 2,
+              column: 1,
+              endColumn: 8,
+              message: 'unrecognized key "hostnam"',
+              hint: 'did you mean hostname?',
+            },
+          ],
+        },
+      ],
+    });
+  });
+});
+
+describe('validation with the rules of release 1.14', () => {
+  const legacyConfig = `#cloud-config
+coreos:
+  update: {reboot-strategy: best-effort}
+  fleet: {verbosity: 1}
+  units: [{name: fleet.service, command: start}]
+`;
+
+  it('rejects the best-effort strategy, and reports fleet as deprecated', () => {
+    expect(checkUserData(legacyConfig).findings).toEqual([]);
+    expect(checkUserData(legacyConfig, { rules: '1.14' })).toMatchObject({
+      isValid: false,
+      findings: [
+        {
+          line: 3,
+          message: 'invalid value best-effort',
+          hint: 'valid values: etcd-lock, reboot, off',
+        },
+        {
+          line: 4,
+          severity: 'warning',
+          message: 'deprecated key "fleet" (fleet is no longer shipped in Container Linux)',
+        },
+      ],
+    });
+  });
+});

@@ -1,0 +1,50 @@
+// Tests that the SARIF report matches the published schema, and has the additional fields that code
+// hosting sites require.
+import { readFileSync, readdirSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+import Ajv from 'ajv';
+import { expect, it } from 'vitest';
+import { checkUserData } from '../../src/check/check.js';
+import { sarifReport } from '../../src/check/sarif.js';
+
+const requireJson = createRequire(import.meta.url);
+const corpusDir = join(import.meta.dirname, 'corpus');
+const files = readdirSync(corpusDir)
+  .filter((name) => name.endsWith('.yaml'))
+  .map((file) => ({ file, check: checkUserData(readFileSync(join(corpusDir, file), 'utf8')) }));
+
+it('conforms to the SARIF 2.1.0 schema', () => {
+  const ajv = new Ajv({ schemaId: 'auto' });
+  ajv.addMetaSchema(requireJson('ajv/lib/refs/json-schema-draft-04.json') as object);
+  const schema = requireJson('@microsoft/jest-sarif/lib/schemas/sarif-2.1.0-rtm.5.json') as object;
+
+  ajv.validate(schema, sarifReport(files, '1.2.3'));
+
+  expect(ajv.errorsText()).toBe('No errors');
+});
+
+it('has a rule with help, a message and a region for each result', () => {
+  const [{ tool, results }] = sarifReport(files, '1.2.3').runs;
+
+  expect(results.length).toBeGreaterThan(80);
+  for (const { ruleId, ruleIndex, message, locations } of results) {
+    const { region } = locations[0].physicalLocation;
+    const rule = tool.driver.rules[ruleIndex];
+    expect(rule?.id).toBe(ruleId);
+    expect(rule?.help.text).toMatch(/\.$/);
+    expect(message.text).not.toBe('');
+    expect(region.endColumn).toBeGreaterThan(region.startColumn);
+  }
+});
+
+it.each([
+  ['a.yaml', 'a.yaml'],
+  ['./my dir/../my dir/a#1%.yaml', 'my%20dir/a%231%25.yaml'],
+  ['a:b.yaml', 'a%3Ab.yaml'],
+  ['/srv/ä.yaml', 'file:///srv/%C3%A4.yaml'],
+])('converts the path %s to the URI %s', (file, uri) => {
+  const [{ results }] = sarifReport([{ file, check: checkUserData('') }], '1.2.3').runs;
+
+  expect(results[0]?.locations[0].physicalLocation.artifactLocation).toEqual({ uri });
+});

@@ -1,0 +1,79 @@
+// Renders the highlighted text, with one element per line. Unchanged lines are not redrawn, so
+// typing in a long text only redraws one line.
+import { splitIntoSegments } from './segments.js';
+import type { Mark } from './segments.js';
+
+/** In ascending order of severity. */
+const severities = ['info', 'warning', 'error'] as const;
+
+export class HighlightLayer {
+  readonly #element: HTMLElement;
+  #lines: readonly string[] = [];
+  /** The marks by line index. Lines without marks have no entry. */
+  #marks: ReadonlyMap<number, readonly Mark[]> = new Map();
+
+  constructor(element: HTMLElement) {
+    this.#element = element;
+    this.setText('');
+  }
+
+  /** Marks move with their lines. The marks on changed lines are dropped. */
+  setText(text: string): void {
+    const [oldLines, lines] = [this.#lines, text.split('\n')];
+    const commonMax = Math.min(oldLines.length, lines.length);
+    let prefixLength = 0;
+    while (prefixLength < commonMax && oldLines[prefixLength] === lines[prefixLength])
+      prefixLength += 1;
+    let suffixLength = 0;
+    while (
+      suffixLength < commonMax - prefixLength &&
+      oldLines.at(-1 - suffixLength) === lines.at(-1 - suffixLength)
+    )
+      suffixLength += 1;
+    const removedElements = [...this.#element.children].slice(
+      prefixLength,
+      oldLines.length - suffixLength,
+    );
+    const nextElement = this.#element.children[oldLines.length - suffixLength] ?? null;
+    for (const element of removedElements) element.remove();
+    for (const line of lines.slice(prefixLength, lines.length - suffixLength)) {
+      this.#element.insertBefore(drawLine(line, []), nextElement);
+    }
+    const lineCountDelta = lines.length - oldLines.length;
+    const remainingMarks = [...this.#marks].flatMap(([index, marks]) => {
+      if (index < prefixLength) return [[index, marks] as const];
+      return index < oldLines.length - suffixLength
+        ? []
+        : [[index + lineCountDelta, marks] as const];
+    });
+    this.#marks = new Map(remainingMarks);
+    this.#lines = lines;
+  }
+
+  setMarks(marks: ReadonlyMap<number, readonly Mark[]>): void {
+    for (const index of new Set([...this.#marks.keys(), ...marks.keys()])) {
+      const line = this.#lines[index];
+      if (line === undefined) continue;
+      this.#element.children[index]?.replaceWith(drawLine(line, marks.get(index) ?? []));
+    }
+    this.#marks = marks;
+  }
+
+  /** Scrolls the line into view. */
+  reveal(index: number): void {
+    this.#element.children[index]?.scrollIntoView({ block: 'center', inline: 'start' });
+  }
+}
+
+function drawLine(line: string, marks: readonly Mark[]): HTMLElement {
+  const element = document.createElement('div');
+  const worst = severities.findLast((severity) => marks.some(({ name }) => name === severity));
+  if (worst !== undefined) element.dataset['severity'] = worst;
+  for (const { text, classNames } of splitIntoSegments(line, marks)) {
+    const span = document.createElement('span');
+    span.className = classNames.join(' ');
+    span.textContent = text;
+    element.append(span);
+  }
+  return element;
+}
