@@ -52,7 +52,7 @@ function readNoCoreMs(): number {
 const { readRequestId } = await load<{ readRequestId: (data: Uint8Array) => RequestId }>(
   'kv-raft/dist/disk/request-codec.js',
 );
-const proposals = 'kv-raft/dist/member/proposals.js';
+const proposals = 'kv-raft/dist/member/requests/proposals.js';
 const storage = 'kv-raft/dist/disk/file-storage.js';
 const core = 'raft/dist/index.js';
 /** The call that is being read. */
@@ -79,13 +79,17 @@ await around(proposals, 'Proposals.takeQueued', (run: () => readonly Uint8Array[
   }
   return commands;
 });
-await around('kv-raft/dist/member/proposer.js', 'Proposer.receive', (run, [, commands]: Taken) => {
-  for (const data of commands) {
-    const id = readRequestId(data);
-    mark(markKind.arrived, id.session, id.sequence);
-  }
-  run();
-});
+await around(
+  'kv-raft/dist/member/requests/proposer.js',
+  'Proposer.receive',
+  (run, [, commands]: Taken) => {
+    for (const data of commands) {
+      const id = readRequestId(data);
+      mark(markKind.arrived, id.session, id.sequence);
+    }
+    run();
+  },
+);
 await around(core, 'RaftNode.propose', (run: () => Proposed, [data]: [Uint8Array]) => {
   const proposed = run();
   const id = readRequestId(data);

@@ -6,16 +6,16 @@ import { answerWith } from './probed-trio.js';
 import type { Frame, Stack } from './trace.js';
 
 const stops = [
-  ['kv-raft/dist/member/proposals.js', 'Proposals.add'],
+  ['kv-raft/dist/member/requests/proposals.js', 'Proposals.add'],
   ['kv-raft/dist/peer/link.js', 'Link.send'],
-  ['kv-raft/dist/member/proposer.js', 'Proposer.receive'],
+  ['kv-raft/dist/member/requests/proposer.js', 'Proposer.receive'],
   ['raft/dist/log.js', 'Log.push'],
-  ['kv-raft/dist/member/save-queue.js', 'SaveQueue.add'],
+  ['kv-raft/dist/member/raft/save-queue.js', 'SaveQueue.add'],
   ['kv-raft/dist/disk/wal.js', 'Wal.save'],
   ['raft/dist/core.js', 'Core.advanceCommit'],
   ['mvcc/dist/keyspace/revision-log.js', 'RevisionLog.push'],
   ['mvcc/dist/keyspace/chunk.js', 'Chunk.replace'],
-  ['kv-raft/dist/member/proposals.js', 'Proposals.settle'],
+  ['kv-raft/dist/member/requests/proposals.js', 'Proposals.settle'],
   ['kv-raft/dist/api/v3/message-encoder.js', 'MessageEncoder.encode'],
   ['grpc/dist/sender.js', 'Sender.sendResponse'],
 ] as const;

@@ -1,9 +1,9 @@
 // Entry point for backups, and for importing and exporting etcd data. Callers load it on demand.
 export { backUpNewest } from './backup/backup.js';
-export { writeEtcdDataDir, writeForEtcd } from './etcd-data/for-etcd.js';
-export type { EtcdFiles } from './etcd-data/for-etcd.js';
-export { importData } from './etcd-data/bring-data.js';
-export type { ImportedData, ImportSummary } from './etcd-data/bring-data.js';
+export { writeEtcdDataDir, writeForEtcd } from './etcd-data/export-to-etcd.js';
+export type { EtcdFiles } from './etcd-data/export-to-etcd.js';
+export { importData } from './etcd-data/import-data.js';
+export type { ImportedData, ImportSummary } from './etcd-data/import-data.js';
 export { EtcdDataError } from './etcd-data/errors.js';
 export type { EtcdDataErrorCode } from './etcd-data/errors.js';
 export type { NewEtcdMember } from './etcd-data/write-member.js';
@@ -12,7 +12,7 @@ export type { NewEtcdMember } from './etcd-data/write-member.js';
 export {
   /** @deprecated Use `writeEtcdDataDir`. */
   writeEtcdDataDir as writeEtcdFolder,
-} from './etcd-data/for-etcd.js';
+} from './etcd-data/export-to-etcd.js';
 export {
   /** @deprecated Use `importData`. */
   importData as bringData,
@@ -20,7 +20,7 @@ export {
   type ImportedData as BroughtData,
   /** @deprecated Use `ImportSummary`. */
   type ImportSummary as BroughtFacts,
-} from './etcd-data/bring-data.js';
+} from './etcd-data/import-data.js';
 export type {
   /** @deprecated Use `NewEtcdMember`. */
   NewEtcdMember as NewEtcd,

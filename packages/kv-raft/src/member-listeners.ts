@@ -14,10 +14,10 @@ import type { Clock, DialOptions, TlsFiles } from '@corral/kit';
 import { parseListenAddress, openClientTls, openPeerTls } from '@corral/server-kit';
 import { ClientListeners } from './api/listeners.js';
 import { handleProbe } from './api/probe.js';
-import { sendPlainError } from './api/v2/reply.js';
+import { sendPlainError } from './api/v2/http/responses.js';
 import type { StartOptions } from './bootstrap/start-options.js';
 import type { ServerConfig } from './config/config.js';
-import type { MemberLifecycle } from './member-life.js';
+import type { MemberLifecycle } from './member-lifecycle.js';
 import { bindPeerListeners } from './peer/peer-listeners.js';
 
 export type ServerErrorCode =

@@ -3,20 +3,20 @@
 // formerly named "@corral/kv-raft/host".
 
 // The member
-export { MemberLifecycle } from './member-life.js';
-export type { MemberLifecycleOptions } from './member-life.js';
+export { MemberLifecycle } from './member-lifecycle.js';
+export type { MemberLifecycleOptions } from './member-lifecycle.js';
 export { EtcdServer } from './member/etcd-server.js';
 export type { EtcdServerOptions } from './member/etcd-server-options.js';
-export { peerSilenceTimeoutMs } from './member/failover.js';
-export { findPublisher } from './member/known-peers.js';
-export { encodeChangeContext } from './member/members.js';
+export { peerSilenceTimeoutMs } from './member/requests/failover.js';
+export { findPublisher } from './member/membership/known-peers.js';
+export { encodeChangeContext } from './member/state/members.js';
 export type {
   Backend,
   Member,
   MemberOutcome,
   RequestFailure,
   WriteOutcome,
-} from './member/backend.js';
+} from './member/common/backend.js';
 export { createApp } from './api/v2/app.js';
 export type { App } from './api/v2/app.js';
 export { prepareV3 } from './api/v3/v3-api.js';
@@ -56,15 +56,15 @@ export {
   MemberLifecycle as MemberLife,
   /** @deprecated Use `MemberLifecycleOptions`. */
   type MemberLifecycleOptions as MemberLifeOptions,
-} from './member-life.js';
+} from './member-lifecycle.js';
 export {
   /** @deprecated Use `peerSilenceTimeoutMs`. */
   peerSilenceTimeoutMs as silenceMsOf,
-} from './member/failover.js';
+} from './member/requests/failover.js';
 export {
   /** @deprecated Use `findPublisher`. */
   findPublisher as publisherIn,
-} from './member/known-peers.js';
+} from './member/membership/known-peers.js';
 export {
   /** @deprecated Use `toFileContent`. */
   toFileContent as contentOf,

@@ -6,7 +6,7 @@ import { defaultConfig } from '@corral/raft';
 import { formatListenUrl } from '@corral/server-kit';
 import type { LogPackage } from '@corral/server-kit';
 import type { ClientListeners } from './api/listeners.js';
-import { peerHttpHandler } from './api/v2/peer-routes.js';
+import { peerHttpHandler } from './api/v2/admin/peer-routes.js';
 import { BcryptHasher } from './auth/hasher.js';
 import { forceNewCluster } from './bootstrap/force-new-cluster.js';
 import type { BootstrapMember } from './bootstrap/plan.js';
@@ -18,19 +18,19 @@ import { v3ServerVersion } from './config/version.js';
 import { inspectDataDir, openMember } from './disk/data-dir.js';
 import type { DataDirOptions } from './disk/data-dir.js';
 import { supportedLevel } from './disk/entry-level.js';
-import { acquireDataDir } from './disk/hold.js';
+import { acquireDataDir } from './disk/acquire-data-dir.js';
 import type { RecoveredState, Storage } from './disk/storage.js';
 import { ServerError, bindListeners } from './member-listeners.js';
 import type { CleanupSteps, MemberListeners } from './member-listeners.js';
-import { initializeMember } from './etcd-data/begin-member.js';
-import { importTargetDirs, isEtcdData } from './etcd-data/recognise.js';
-import { MemberLifecycle } from './member-life.js';
-import type { Backend } from './member/backend.js';
+import { initializeMember } from './etcd-data/initialize-member.js';
+import { importTargetDirs, isEtcdData } from './etcd-data/detect.js';
+import { MemberLifecycle } from './member-lifecycle.js';
+import type { Backend } from './member/common/backend.js';
 import type { EtcdServerOptions } from './member/etcd-server-options.js';
-import { peerSilenceTimeoutMs } from './member/failover.js';
-import type { Machine } from './member/machine.js';
-import { MemberMetrics } from './member/member-metrics.js';
-import { withMemberNames } from './member/member-names.js';
+import { peerSilenceTimeoutMs } from './member/requests/failover.js';
+import type { Machine } from './member/state/machine.js';
+import { MemberMetrics } from './member/common/member-metrics.js';
+import { withMemberNames } from './member/common/member-names.js';
 import { boundAddress } from './peer/peer-listeners.js';
 import { PeerTransport } from './peer/peer-transport.js';
 
@@ -105,7 +105,7 @@ async function resolveDataDirs(options: StartOptions): Promise<ServerConfig> {
     !['member', 'proxy'].some((name) => existsSync(join(config.dataDir, name))) &&
     existsSync(join(importTargetDirs(config).dataDir, 'member'));
   if (!isEtcdData(config) && !wasImported()) return config;
-  const { importEtcdDataDir } = await import('./etcd-data/take-over.js');
+  const { importEtcdDataDir } = await import('./etcd-data/startup-import.js');
   return { ...config, ...(await importEtcdDataDir(options)) };
 }
 

@@ -3,8 +3,8 @@
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
-import { ProcessCluster, canInject, canRun } from './support/processes.js';
-import type { MemberProcess } from './support/processes.js';
+import { ProcessCluster, canInject, canRun } from './support/process-cluster.js';
+import type { MemberProcess } from './support/process-cluster.js';
 
 const timeoutMs = 120_000;
 

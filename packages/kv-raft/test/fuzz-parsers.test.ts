@@ -14,11 +14,11 @@ import { readRecord, recordTrailerBytes } from '../src/disk/record.js';
 import { replayLog } from '../src/disk/replay.js';
 import { readSnapshotFile, snapshotName } from '../src/disk/snapshots.js';
 import { encodeEntries } from '../src/disk/entry-codec.js';
-import { parseRoleBody, parseUserBody } from '../src/api/v2/auth-body.js';
-import { parseForm } from '../src/api/v2/form.js';
-import { goJsonError } from '../src/api/v2/json-error.js';
-import { parseKeyParams } from '../src/api/v2/keys-params.js';
-import { parseMediaType } from '../src/api/v2/media-type.js';
+import { parseRoleBody, parseUserBody } from '../src/api/v2/auth/auth-body.js';
+import { parseForm } from '../src/api/v2/encoding/form.js';
+import { goJsonError } from '../src/api/v2/encoding/json-error.js';
+import { parseKeyParams } from '../src/api/v2/keys/keys-params.js';
+import { parseMediaType } from '../src/api/v2/encoding/media-type.js';
 import {
   decodeHello,
   decodeHelloResponse,
@@ -39,7 +39,7 @@ import {
   snapDir,
   saveSnapshot,
   walDir,
-} from './support/members.js';
+} from './support/storage-helpers.js';
 import { lastSegment, findRecords } from './support/segments.js';
 
 const rounds = Number(process.env['PARSER_FUZZ'] ?? 3_000);

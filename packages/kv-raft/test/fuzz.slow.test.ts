@@ -3,8 +3,8 @@
 // requests, and FUZZ_SEED reproduces a run.
 import { randomPrng, seededPrng } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
-import { Connection, describeDifference } from './fuzz/both.js';
-import type { FuzzResponse } from './fuzz/both.js';
+import { Connection, describeDifference } from './fuzz/compare.js';
+import type { FuzzResponse } from './fuzz/compare.js';
 import { randomRequest, cleanupRequests } from './fuzz/requests.js';
 import { get, parseV2Response } from './support/exchange.js';
 import type { RawRequest } from './support/exchange.js';

@@ -13,9 +13,9 @@ import {
 } from '@corral/kit';
 import type { Clock, TlsFiles } from '@corral/kit';
 import type { ListenAddress } from '@corral/server-kit';
-import { FastPath } from './v2/fast-path.js';
-import type { FastPathHandler } from './v2/fast-path.js';
-import type { V3Service } from './v2/v3-service.js';
+import { FastPath } from './v2/http/fast-path.js';
+import type { FastPathHandler } from './v2/http/fast-path.js';
+import type { V3Service } from './v2/http/v3-service.js';
 
 type HttpResponse = ServerResponse & { req: IncomingMessage };
 

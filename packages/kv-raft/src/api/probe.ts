@@ -1,9 +1,9 @@
 // Serves GET /debug/member. The response type is `MemberProbe` in @corral/kit.
 import type { ServerResponse } from 'node:http';
 import type { MemberProbe } from '@corral/kit';
-import type { Backend } from '../member/backend.js';
-import { sendText } from './v2/reply.js';
-import type { V3Routes } from './v2/v3-service.js';
+import type { Backend } from '../member/common/backend.js';
+import { sendText } from './v2/http/responses.js';
+import type { V3Routes } from './v2/http/v3-service.js';
 
 export type ProbeTarget = {
   readonly backend: Backend;

@@ -7,11 +7,11 @@ import { defaultPeerUrls } from '../bootstrap/force-new-cluster.js';
 import { createMember, inspectDataDir } from '../disk/data-dir.js';
 import type { DataDirOptions, MemberDirs } from '../disk/data-dir.js';
 import { DiskError } from '../disk/errors.js';
-import { acquireDataDir } from '../disk/hold.js';
+import { acquireDataDir } from '../disk/acquire-data-dir.js';
 import { readMember } from '../disk/read-member.js';
 import type { Identity } from '../disk/storage.js';
 import { createFromEtcd } from '../etcd-data/new-member.js';
-import { isEtcdData } from '../etcd-data/recognise.js';
+import { isEtcdData } from '../etcd-data/detect.js';
 import { formatEtcdName, readEtcdData } from '../etcd-data/state.js';
 
 export type BackupOptions = Omit<DataDirOptions, 'dataDir' | 'walDir'> & {

@@ -4,11 +4,11 @@
 // admin_guide.md, "Disaster recovery")
 import type { Logger } from '@corral/kit';
 import type { Entry, MembershipChange, NodeId } from '@corral/raft';
-import { encodeChangeContext } from '../member/members.js';
+import { encodeChangeContext } from '../member/state/members.js';
 import { StateReader } from '../disk/state-snapshot.js';
-import { V2Machine } from '../member/v2-machine.js';
+import { V2Machine } from '../member/state/v2-machine.js';
 import type { RecoveredState, Storage } from '../disk/storage.js';
-import { compareIds } from '../member/ids.js';
+import { compareIds } from '../member/common/ids.js';
 
 /** etcd's default peer URLs, which are only reachable from the local machine. */
 export const defaultPeerUrls = ['http://localhost:2380', 'http://localhost:7001'];

@@ -5,7 +5,7 @@ import type { DialOptions } from '@corral/kit';
 import { BootstrapError } from '@corral/server-kit';
 import type { ServerConfig } from '../config/config.js';
 import type { BootstrapPlan } from './plan.js';
-import { alreadyBootstrappedError } from '../member/ids.js';
+import { alreadyBootstrappedError } from '../member/common/ids.js';
 
 const joinTimeoutMs = 10_000;
 const checkTimeoutMs = 1_000;

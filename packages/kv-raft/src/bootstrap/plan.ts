@@ -4,7 +4,7 @@
 import type { NodeId } from '@corral/raft';
 import { BootstrapError } from '@corral/server-kit';
 import type { ServerConfig } from '../config/config.js';
-import { compareIds, clusterId, memberId } from '../member/ids.js';
+import { compareIds, clusterId, memberId } from '../member/common/ids.js';
 
 export type BootstrapMember = {
   readonly id: NodeId;

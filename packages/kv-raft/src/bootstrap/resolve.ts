@@ -11,7 +11,7 @@ import {
   getDnsResolver,
 } from '@corral/server-kit';
 import type { ServerConfig } from '../config/config.js';
-import { memberId } from '../member/ids.js';
+import { memberId } from '../member/common/ids.js';
 import type { StartOptions } from './start-options.js';
 import { toBootstrapMembers, planNewCluster } from './plan.js';
 import type { BootstrapPlan } from './plan.js';

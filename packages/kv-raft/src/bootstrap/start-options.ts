@@ -3,7 +3,7 @@ import type { Logger } from '@corral/kit';
 import type { LogPackage, ServerContext } from '@corral/server-kit';
 import type { ServerConfig } from '../config/config.js';
 import type { MemberDirs } from '../disk/data-dir.js';
-import type { Backend } from '../member/backend.js';
+import type { Backend } from '../member/common/backend.js';
 
 /** Transfers leadership, responds to in-flight requests within `graceMs`, and shuts the member down. */
 export type Stop = (options: { readonly graceMs: number }) => Promise<void>;

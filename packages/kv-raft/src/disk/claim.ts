@@ -14,8 +14,8 @@ import {
   parseMarkerPid,
   createLivenessMarker,
   isMarkerAlive,
-} from './signs-of-life.js';
-import type { LivenessMarker } from './signs-of-life.js';
+} from './liveness-marker.js';
+import type { LivenessMarker } from './liveness-marker.js';
 
 export type ClaimOptions = {
   readonly dir: string;

@@ -13,8 +13,8 @@ import type { SegmentInfo } from './replay.js';
 import type { Reserve } from './reserve.js';
 import { SegmentPipeline, encodeSegmentHeader, segmentName } from './segment.js';
 import { requiredLevelForEntries } from './entry-level.js';
-import { SpaceManager } from './space.js';
-import type { FullDiskPolicy } from './space.js';
+import { SpaceManager } from './space-manager.js';
+import type { FullDiskPolicy } from './space-manager.js';
 
 export type WalOptions = {
   readonly fs: DiskFs;

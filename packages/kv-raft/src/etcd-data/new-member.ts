@@ -4,12 +4,12 @@
 import type { MembershipChange, SnapshotMeta } from '@corral/raft';
 import type { SnapshotInProgress, Store } from '@corral/store';
 import { startStateSnapshot } from '../disk/state-snapshot.js';
-import { clusterId, memberId } from '../member/ids.js';
+import { clusterId, memberId } from '../member/common/ids.js';
 import { createMember } from '../disk/data-dir.js';
 import type { DataDirOptions } from '../disk/data-dir.js';
-import type { Member } from '../member/backend.js';
-import type { Machine } from '../member/machine.js';
-import { clusterVersionCommand, encodeChangeContext } from '../member/members.js';
+import type { Member } from '../member/common/backend.js';
+import type { Machine } from '../member/state/machine.js';
+import { clusterVersionCommand, encodeChangeContext } from '../member/state/members.js';
 import type { Identity } from '../disk/storage.js';
 import { clusterVersion } from '../config/version.js';
 import type { EtcdData } from './state.js';

@@ -13,7 +13,11 @@ import {
 } from '@corral/etcd3';
 import type { MessageOf } from '@corral/etcd3';
 import type { Command } from '@corral/store';
-import { clusterVersionCommand, publishCommand, defaultCapabilities } from '../member/members.js';
+import {
+  clusterVersionCommand,
+  publishCommand,
+  defaultCapabilities,
+} from '../member/state/members.js';
 import { EtcdDataError } from './errors.js';
 
 /** Undefined for an entry that does not change the v2 store. */

@@ -7,7 +7,7 @@ import type { Clock, Logger } from '@corral/kit';
 import { planNewCluster } from '../bootstrap/plan.js';
 import type { ServerConfig } from '../config/config.js';
 import { inspectDataDir } from '../disk/data-dir.js';
-import { acquireDataDir } from '../disk/hold.js';
+import { acquireDataDir } from '../disk/acquire-data-dir.js';
 import type { Identity } from '../disk/storage.js';
 import { EtcdDataError } from './errors.js';
 import { buildInitialContent, readInitialData } from './initial-data.js';

@@ -13,7 +13,7 @@ import { wrapWithSender, commandType } from '../api/v3/machine/commands.js';
 import { V3Machine } from '../api/v3/machine/v3-machine.js';
 import { encodeRequest } from '../disk/request-codec.js';
 import type { V3Command } from '../disk/request-codec.js';
-import { LongCommand } from '../member/machine.js';
+import { LongCommand } from '../member/state/machine.js';
 import { EtcdDataError } from './errors.js';
 import type { EtcdEntry } from './log-reader.js';
 

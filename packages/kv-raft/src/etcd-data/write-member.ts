@@ -11,8 +11,8 @@ import { buildDatabaseFile } from '../api/v3/machine/snapshot-file.js';
 import { V3Machine } from '../api/v3/machine/v3-machine.js';
 import { segmentName } from '../disk/segment.js';
 import { snapshotName } from '../disk/snapshots.js';
-import { clusterId, memberId } from '../member/ids.js';
-import { firstTerm } from '../member/members.js';
+import { clusterId, memberId } from '../member/common/ids.js';
+import { firstTerm } from '../member/state/members.js';
 import { recordType } from './log-reader.js';
 import { encodeWalFile, encodeMessage } from './write-log.js';
 

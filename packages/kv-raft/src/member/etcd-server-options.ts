@@ -2,9 +2,9 @@
 // from flags.
 import type { Clock, Logger } from '@corral/kit';
 import type { RaftConfig, RaftNode } from '@corral/raft';
-import type { Backend } from './backend.js';
-import type { Machine } from './machine.js';
-import type { MemberMetrics } from './member-metrics.js';
+import type { Backend } from './common/backend.js';
+import type { Machine } from './state/machine.js';
+import type { MemberMetrics } from './common/member-metrics.js';
 import type { Failover } from '../config/failover.js';
 import type { RecoveredState, Storage } from '../disk/storage.js';
 import type { PeerAddress, Transport, TransportEvents } from '../peer/transport.js';

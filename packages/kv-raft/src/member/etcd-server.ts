@@ -3,36 +3,41 @@
 // member-backend.ts.
 import { RaftNode } from '@corral/raft';
 import type { Entry, MembershipChange, Message, NodeId, SoftState } from '@corral/raft';
-import { alreadyBootstrappedError } from './ids.js';
-import { Applier } from './applier.js';
-import type { ApplyListener } from './applier.js';
-import type { Backend } from './backend.js';
-import { EtcdReads } from './etcd-reads.js';
-import { EtcdFailover, QuickFailover, failoverTiming, peerSilenceTimeoutMs } from './failover.js';
-import type { FailoverPolicy } from './failover.js';
-import { ForwardedChanges } from './forwarded-changes.js';
-import { FullDisk } from './full-disk.js';
+import { alreadyBootstrappedError } from './common/ids.js';
+import { Applier } from './state/applier.js';
+import type { ApplyListener } from './state/applier.js';
+import type { Backend } from './common/backend.js';
+import { EtcdReads } from './requests/etcd-reads.js';
+import {
+  EtcdFailover,
+  QuickFailover,
+  failoverTiming,
+  peerSilenceTimeoutMs,
+} from './requests/failover.js';
+import type { FailoverPolicy } from './requests/failover.js';
+import { ForwardedChanges } from './membership/forwarded-changes.js';
+import { FullDisk } from './raft/full-disk.js';
 import { MemberBackend } from './member-backend.js';
-import { MemberChanges } from './member-changes.js';
-import { transferLeadership } from './hand-over.js';
-import { ConnectionUptime } from './held-connections.js';
+import { MemberChanges } from './membership/member-changes.js';
+import { transferLeadership } from './raft/leadership-transfer.js';
+import { ConnectionUptime } from './membership/connection-uptime.js';
 import { Housekeeping } from './housekeeping.js';
-import { LeaderReads } from './leader-reads.js';
-import { KnownPeers } from './known-peers.js';
-import { Leadership, shouldCampaignFirst } from './leadership.js';
-import { firstTerm } from './members.js';
-import { pendingBytesMax, requestTimeoutMs } from './limits.js';
-import { Proposals } from './proposals.js';
-import { Proposer } from './proposer.js';
-import { RaftHost } from './raft-host.js';
-import type { HostListener } from './raft-host.js';
-import { RaftStats } from './raft-stats.js';
-import { ReadBarrier } from './read-barrier.js';
-import type { ReadQueue } from './read-barrier.js';
+import { LeaderReads } from './requests/leader-reads.js';
+import { KnownPeers } from './membership/known-peers.js';
+import { Leadership, shouldCampaignFirst } from './raft/leadership.js';
+import { firstTerm } from './state/members.js';
+import { pendingBytesMax, requestTimeoutMs } from './common/limits.js';
+import { Proposals } from './requests/proposals.js';
+import { Proposer } from './requests/proposer.js';
+import { RaftHost } from './raft/raft-host.js';
+import type { HostListener } from './raft/raft-host.js';
+import { RaftStats } from './raft/raft-stats.js';
+import { ReadBarrier } from './requests/read-barrier.js';
+import type { ReadQueue } from './requests/read-barrier.js';
 import type { RequestId } from '../disk/request-codec.js';
-import { Snapshotter } from './snapshotter.js';
+import { Snapshotter } from './raft/snapshotter.js';
 import type { EtcdServerOptions } from './etcd-server-options.js';
-import { FeatureGate } from './feature-gate.js';
+import { FeatureGate } from './membership/feature-gate.js';
 import { supportedLevel } from '../disk/entry-level.js';
 import type { HostMessage, PeerDownReason, Transport, TransportEvents } from '../peer/transport.js';
 import { catchUpEntries } from '../disk/storage.js';

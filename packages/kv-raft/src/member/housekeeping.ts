@@ -2,10 +2,10 @@
 // cluster version, and expiring keys. Runs on every tick, with at most one pending proposal for
 // each task.
 import type { NodeId, RaftNode } from '@corral/raft';
-import type { Applier } from './applier.js';
-import { clusterVersionCommand, firstTerm, publishCommand } from './members.js';
-import type { Capabilities } from './members.js';
-import type { Proposals } from './proposals.js';
+import type { Applier } from './state/applier.js';
+import { clusterVersionCommand, firstTerm, publishCommand } from './state/members.js';
+import type { Capabilities } from './state/members.js';
+import type { Proposals } from './requests/proposals.js';
 import { clusterVersion, serverVersion } from '../config/version.js';
 import type { EtcdServerOptions } from './etcd-server-options.js';
 import { entryLevel, supportedLevel } from '../disk/entry-level.js';

@@ -2,7 +2,7 @@
 // of the components that etcd-server.ts creates.
 import type { RaftNode } from '@corral/raft';
 import type { Command, CommandResult, Store } from '@corral/store';
-import type { Applier } from './applier.js';
+import type { Applier } from './state/applier.js';
 import type { AuthState } from '../auth/auth-state.js';
 import type {
   Backend,
@@ -13,15 +13,15 @@ import type {
   RaftView,
   SelfStats,
   WriteOutcome,
-} from './backend.js';
-import { runtimeMemberId } from './ids.js';
+} from './common/backend.js';
+import { runtimeMemberId } from './common/ids.js';
 import type { EtcdServerOptions } from './etcd-server-options.js';
-import { transferLeadershipTo } from './hand-over.js';
-import type { Leadership } from './leadership.js';
-import type { MemberChanges } from './member-changes.js';
-import type { Proposals } from './proposals.js';
-import type { RaftStats } from './raft-stats.js';
-import type { ReadOutcome, ReadQueue } from './read-barrier.js';
+import { transferLeadershipTo } from './raft/leadership-transfer.js';
+import type { Leadership } from './raft/leadership.js';
+import type { MemberChanges } from './membership/member-changes.js';
+import type { Proposals } from './requests/proposals.js';
+import type { RaftStats } from './raft/raft-stats.js';
+import type { ReadOutcome, ReadQueue } from './requests/read-barrier.js';
 import type { Request, V3Command } from '../disk/request-codec.js';
 import { countersView, raftStatusView, selfStatsView } from './server-views.js';
 import { serverVersion } from '../config/version.js';

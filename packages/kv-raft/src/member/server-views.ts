@@ -1,8 +1,8 @@
 // Pure functions that format a member's state for the HTTP handlers: the Raft status, counters, and
 // /v2/stats/self.
 import type { Status } from '@corral/raft';
-import type { SelfStats } from './backend.js';
-import type { RaftStats } from './raft-stats.js';
+import type { SelfStats } from './common/backend.js';
+import type { RaftStats } from './raft/raft-stats.js';
 import type { Storage } from '../disk/storage.js';
 
 const capitalize = (word: string): string => word.slice(0, 1).toUpperCase() + word.slice(1);

@@ -2,10 +2,10 @@
 import type { Entry } from '@corral/raft';
 import { Store } from '@corral/store';
 import { describe, expect, it } from 'vitest';
-import { Applier } from '../../src/member/applier.js';
+import { Applier } from '../../src/member/state/applier.js';
 import { AuthState } from '../../src/auth/auth-state.js';
 import { encodeRequest } from '../../src/disk/request-codec.js';
-import { noopListener, takeSnapshot } from '../support/applying.js';
+import { noopListener, takeSnapshot } from '../support/applier-helpers.js';
 import { setKeyCommand } from '../support/auth-backend.js';
 
 function createState(files: Readonly<Record<string, string>>): AuthState {

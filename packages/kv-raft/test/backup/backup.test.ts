@@ -21,8 +21,8 @@ import {
   snapDir,
   snapshotText,
   walDir,
-} from '../support/members.js';
-import { createTestDir } from '../support/temporary-folder.js';
+} from '../support/storage-helpers.js';
+import { createTestDir } from '../support/test-dir.js';
 
 const backupDir = '/backup';
 

@@ -7,7 +7,7 @@ import { poll, seededPrng, systemClock } from '@corral/kit';
 import { RecordingLog } from '@corral/kit/testing';
 import { joinDiscovery as joinAs, waitForDiscoveredCluster } from '@corral/server-kit/discovery';
 import type { DiscoveryOptions } from '@corral/server-kit/discovery';
-import { memberId } from '../../src/member/ids.js';
+import { memberId } from '../../src/member/common/ids.js';
 import { exchange, sendForm, get, parseV2Response } from '../support/exchange.js';
 import { startFakeHttp } from '../support/fake-http.js';
 import type { FakeResponse } from '../support/fake-http.js';

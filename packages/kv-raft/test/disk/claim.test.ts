@@ -6,10 +6,10 @@ import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { claimDirectory } from '../../src/disk/claim.js';
 import type { Claim } from '../../src/disk/claim.js';
-import { createStaleLock, runWithClock, disableSockets } from '../support/holders.js';
+import { createStaleLock, runWithClock, disableSockets } from '../support/lock-holders.js';
 import { systemError } from '../support/memory-disk.js';
-import { replaceBuiltin } from '../support/replace.js';
-import { createTestDir } from '../support/temporary-folder.js';
+import { replaceBuiltin } from '../support/replace-builtin.js';
+import { createTestDir } from '../support/test-dir.js';
 
 type Claimant = {
   readonly claim: Claim;

@@ -20,7 +20,7 @@ import {
   readRequestId,
 } from '../../src/disk/request-codec.js';
 import type { Request } from '../../src/disk/request-codec.js';
-import { thrownErrorCode } from '../support/code-of.js';
+import { thrownErrorCode } from '../support/error-code.js';
 import { entries, setEntry } from '../support/entries.js';
 
 const safeInteger = fc.nat({ max: Number.MAX_SAFE_INTEGER });

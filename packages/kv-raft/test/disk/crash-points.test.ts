@@ -15,7 +15,7 @@ import {
   save,
   saveSnapshot,
   snapshotText,
-} from '../support/members.js';
+} from '../support/storage-helpers.js';
 
 const lowRetention = { maxWals: 1, maxSnapshots: 2 };
 const longValue = 'x'.repeat(700);

@@ -14,9 +14,9 @@ import {
   dataDirOptions,
   save,
   saveSnapshot,
-} from '../support/members.js';
-import { replaceBuiltin } from '../support/replace.js';
-import { createTestDir } from '../support/temporary-folder.js';
+} from '../support/storage-helpers.js';
+import { replaceBuiltin } from '../support/replace-builtin.js';
+import { createTestDir } from '../support/test-dir.js';
 
 function lock(
   dataDir: string,

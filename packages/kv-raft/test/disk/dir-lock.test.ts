@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { lockDirectory, lockName } from '../../src/disk/dir-lock.js';
 import { systemError } from '../support/memory-disk.js';
-import { replaceBuiltin } from '../support/replace.js';
-import { createTestDir } from '../support/temporary-folder.js';
+import { replaceBuiltin } from '../support/replace-builtin.js';
+import { createTestDir } from '../support/test-dir.js';
 
 /** The parent process, which outlives the test. */
 const livePid = process.ppid;

@@ -3,8 +3,8 @@ import fs, { readFileSync, readdirSync, readlinkSync, truncateSync, writeFileSyn
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { realDiskFs } from '../../src/disk/disk-fs.js';
-import { replaceBuiltin } from '../support/replace.js';
-import { createTestDir } from '../support/temporary-folder.js';
+import { replaceBuiltin } from '../support/replace-builtin.js';
+import { createTestDir } from '../support/test-dir.js';
 
 const mebibyte = 1024 * 1024;
 /** `readFile` scans for the end of the content in chunks of this size. */

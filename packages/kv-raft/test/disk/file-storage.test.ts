@@ -14,7 +14,7 @@ import {
   snapDir,
   saveSnapshot,
   walDir,
-} from '../support/members.js';
+} from '../support/storage-helpers.js';
 
 it.each([
   ['all', 0, [2, 4, 6, 7, 8, 9]],

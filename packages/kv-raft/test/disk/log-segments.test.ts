@@ -14,7 +14,7 @@ import {
   saveSnapshot,
   snapshotText,
   walDir,
-} from '../support/members.js';
+} from '../support/storage-helpers.js';
 import { lastSegment, findRecords, maxTextBytes, listSegments } from '../support/segments.js';
 
 const lowRetention = { maxWals: 1, maxSnapshots: 2 };

@@ -12,7 +12,7 @@ import {
   snapDir,
   saveSnapshot,
   snapshotText,
-} from '../support/members.js';
+} from '../support/storage-helpers.js';
 
 it('returns the member’s full state without writing to its disk', async () => {
   const { disk, storage } = await openNewStorage({

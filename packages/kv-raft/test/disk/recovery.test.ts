@@ -20,7 +20,7 @@ import {
   snapshotText,
   walDir,
   snapDir,
-} from '../support/members.js';
+} from '../support/storage-helpers.js';
 import { lastSegment, findRecords, maxTextBytes, listSegments } from '../support/segments.js';
 
 /**

@@ -10,7 +10,7 @@ import {
   snapshotName,
 } from '../../src/disk/snapshots.js';
 import { MemoryDisk } from '../support/memory-disk.js';
-import { createTestDir } from '../support/temporary-folder.js';
+import { createTestDir } from '../support/test-dir.js';
 
 const identity = { clusterId: 'c1', memberId: 'a' };
 const meta = { index: 7, term: 2, voters: ['a'] };

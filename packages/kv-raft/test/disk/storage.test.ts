@@ -2,9 +2,9 @@ import { onTestFinished } from 'vitest';
 import { realDiskFs } from '../../src/disk/disk-fs.js';
 import { describeStorage } from './storage.contract.js';
 import { identity } from '../support/entries.js';
-import { createStorage, openStorage, openNewStorage } from '../support/members.js';
+import { createStorage, openStorage, openNewStorage } from '../support/storage-helpers.js';
 import { MemoryStorage } from '../support/memory-storage.js';
-import { createTestDir } from '../support/temporary-folder.js';
+import { createTestDir } from '../support/test-dir.js';
 
 describeStorage('memory', (initial) => {
   const storage = new MemoryStorage(identity, initial.entries, initial.hardState);

@@ -2,10 +2,10 @@
 // older versions reject the log.
 import type { Entry } from '@corral/raft';
 import { describe, expect, it } from 'vitest';
-import { Applier } from '../../src/member/applier.js';
+import { Applier } from '../../src/member/state/applier.js';
 import { supportedLevel } from '../../src/disk/entry-level.js';
 import { encodeRequest } from '../../src/disk/request-codec.js';
-import { noopListener, takeSnapshot } from '../support/applying.js';
+import { noopListener, takeSnapshot } from '../support/applier-helpers.js';
 import { Counter, addCommand } from '../support/counter.js';
 import { makeHardState, setEntry } from '../support/entries.js';
 import { MemoryDisk } from '../support/memory-disk.js';
@@ -16,7 +16,7 @@ import {
   dataDirOptions,
   openNewStorage,
   save,
-} from '../support/members.js';
+} from '../support/storage-helpers.js';
 
 const versionMarkerName = 'needs-corral-0.2.0';
 

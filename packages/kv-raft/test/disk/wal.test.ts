@@ -15,7 +15,7 @@ import {
   saveSnapshot,
   snapshotText,
   walDir,
-} from '../support/members.js';
+} from '../support/storage-helpers.js';
 
 describe('WAL', () => {
   it('recovers the saved entries in order, with the latest hard state', async () => {

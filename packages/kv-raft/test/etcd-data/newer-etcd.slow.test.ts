@@ -20,7 +20,7 @@ import {
   withEtcd,
 } from '../support/etcd3-data.js';
 import { hasEtcd } from '../support/programs.js';
-import { createTestDir } from '../support/temporary-folder.js';
+import { createTestDir } from '../support/test-dir.js';
 
 const etcdBinaries = (process.env['CORRAL_TEST_ETCDS'] ?? '').split(':').filter(Boolean);
 if (etcdBinaries.length === 0) {

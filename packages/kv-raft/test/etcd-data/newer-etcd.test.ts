@@ -11,7 +11,7 @@ import {
   readImportedState,
   recordedReleases,
 } from '../support/etcd3-data.js';
-import { createTestDir } from '../support/temporary-folder.js';
+import { createTestDir } from '../support/test-dir.js';
 
 it.each(recordedReleases)('reads the same data that a real etcd %s served', async (release) => {
   const dataDir = createTestDir();

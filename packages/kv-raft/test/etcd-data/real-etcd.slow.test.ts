@@ -8,9 +8,9 @@ import { randomPrng, seededPrng, silentLogger, systemClock } from '@corral/kit';
 import { RecordingLog } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { backUp } from '../../src/backup/backup.js';
-import { importData } from '../../src/etcd-data/bring-data.js';
+import { importData } from '../../src/etcd-data/import-data.js';
 import { hasV3Keys, readEtcdData } from '../../src/etcd-data/state.js';
-import { Connection } from '../fuzz/both.js';
+import { Connection } from '../fuzz/compare.js';
 import { randomRequest } from '../fuzz/requests.js';
 import {
   checksums,

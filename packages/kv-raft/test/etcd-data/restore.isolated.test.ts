@@ -6,11 +6,11 @@ import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import { expect, it, vi } from 'vitest';
 import { V3Machine } from '../../src/api/v3/machine/v3-machine.js';
 import { inUseError } from '../../src/disk/errors.js';
-import type { acquireDataDir } from '../../src/disk/hold.js';
+import type { acquireDataDir } from '../../src/disk/acquire-data-dir.js';
 import type * as InitialData from '../../src/etcd-data/initial-data.js';
 import { restoreSnapshot } from '../../src/etcd-data/restore.js';
 import { EtcdState } from '../../src/etcd-data/state.js';
-import { createTestDir } from '../support/temporary-folder.js';
+import { createTestDir } from '../support/test-dir.js';
 
 const otherRestore = vi.hoisted(() => ({ file: '', isAtWork: false }));
 
@@ -23,7 +23,7 @@ vi.mock('../../src/etcd-data/initial-data.js', async (importOriginal) => ({
   }) satisfies typeof InitialData.readInitialData,
 }));
 
-vi.mock('../../src/disk/hold.js', () => ({
+vi.mock('../../src/disk/acquire-data-dir.js', () => ({
   acquireDataDir: (({ dataDir }) => {
     const file = join(dataDir, otherRestore.file);
     mkdirSync(dirname(file), { recursive: true });

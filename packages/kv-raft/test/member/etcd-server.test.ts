@@ -2,11 +2,11 @@
 // reads, snapshots and shutdown.
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { Message } from '@corral/raft';
-import { Applier } from '../../src/member/applier.js';
+import { Applier } from '../../src/member/state/applier.js';
 import { NoSpaceError } from '../../src/disk/errors.js';
 import type { HostMessage } from '../../src/peer/transport.js';
-import { MemberMetrics } from '../../src/member/member-metrics.js';
-import { noopListener, takeSnapshot } from '../support/applying.js';
+import { MemberMetrics } from '../../src/member/common/member-metrics.js';
+import { noopListener, takeSnapshot } from '../support/applier-helpers.js';
 import { makeHardState, identity, setEntry } from '../support/entries.js';
 import { MemoryStorage } from '../support/memory-storage.js';
 import {

@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { decodeHostMessage, decodeMessage } from '../../src/peer/codec.js';
-import { thrownErrorCode } from '../support/code-of.js';
+import { thrownErrorCode } from '../support/error-code.js';
 
 it('decodes a random frame of any type or throws a coded error', () => {
   const allowedCodes = ['E_PEER_FRAME', 'E_ENTRY_BLOCK', 'no error'];

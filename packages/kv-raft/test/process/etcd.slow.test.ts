@@ -8,7 +8,7 @@ import { spawnEtcd2 } from '../support/etcd2.js';
 import type { Etcd2 } from '../support/etcd2.js';
 import { exchange, get } from '../support/exchange.js';
 import { temporaryDirectory } from '../support/member.js';
-import { createTestDir } from '../support/temporary-folder.js';
+import { createTestDir } from '../support/test-dir.js';
 import { V3Client } from '../support/v3-client.js';
 
 const program = join(import.meta.dirname, '../../bin/etcd.js');

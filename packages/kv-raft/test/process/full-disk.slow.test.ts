@@ -10,7 +10,7 @@ import { describe, expect, it } from 'vitest';
 import { planCluster, spawnEtcd2 } from '../support/etcd2.js';
 import { sendForm, get, parseV2Response } from '../support/exchange.js';
 import { waitForStartup, temporaryDirectory } from '../support/member.js';
-import { loopbackPrefix } from '../support/own-network.js';
+import { loopbackPrefix } from '../support/loopback.js';
 import { cleanEnvironment, stopChild } from '../support/programs.js';
 
 const pollOptions = (description: string): Parameters<typeof poll>[1] => {

@@ -10,8 +10,8 @@ import { addCommand } from '../support/counter.js';
 import { makeHardState, memberEntry } from '../support/entries.js';
 import { planCluster, spawnEtcd2 } from '../support/etcd2.js';
 import type { ClusterMember, Etcd2 } from '../support/etcd2.js';
-import { dataDirOptions } from '../support/members.js';
-import { createTestDir } from '../support/temporary-folder.js';
+import { dataDirOptions } from '../support/storage-helpers.js';
+import { createTestDir } from '../support/test-dir.js';
 
 const releaseArchive = join(
   import.meta.dirname,

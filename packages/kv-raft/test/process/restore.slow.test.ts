@@ -15,7 +15,7 @@ import { silentLogger, systemClock } from '@corral/kit';
 import { RecordingLog } from '@corral/kit/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { runBackup } from '../../src/backup/backup-command.js';
-import { writeForEtcd } from '../../src/etcd-data/for-etcd.js';
+import { writeForEtcd } from '../../src/etcd-data/export-to-etcd.js';
 import { runRestore } from '../../src/etcd-data/restore-command.js';
 import { writeV2Data as fillV2, readV2State, startWithDataDir } from '../support/etcd-data.js';
 import type { V2State } from '../support/etcd-data.js';

@@ -10,8 +10,8 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { exchange, formType, get } from '../support/exchange.js';
 import { planCluster, spawnEtcd2 } from '../support/etcd2.js';
 import type { Etcd2 } from '../support/etcd2.js';
-import { canRun } from '../support/processes.js';
-import { createTestDir } from '../support/temporary-folder.js';
+import { canRun } from '../support/process-cluster.js';
+import { createTestDir } from '../support/test-dir.js';
 
 type RunningMember = { readonly member: Etcd2; readonly url: string; readonly dir: string };
 

@@ -2,7 +2,7 @@
 import { Store } from '@corral/store';
 import type { Command } from '@corral/store';
 import { AuthState } from '../../src/auth/auth-state.js';
-import type { Backend, RequestFailure } from '../../src/member/backend.js';
+import type { Backend, RequestFailure } from '../../src/member/common/backend.js';
 
 export type AuthBackend = Pick<Backend, 'auth' | 'store' | 'write' | 'readBarrier'> & {
   /** Called before each `write`. */

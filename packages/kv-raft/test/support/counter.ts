@@ -3,8 +3,8 @@
 // which it can only learn from the log.
 import type { Entry } from '@corral/raft';
 import type { SnapshotInProgress } from '@corral/store';
-import { LongCommand } from '../../src/member/machine.js';
-import type { Machine } from '../../src/member/machine.js';
+import { LongCommand } from '../../src/member/state/machine.js';
+import type { Machine } from '../../src/member/state/machine.js';
 import { decodeV3Command, isValidRequest } from '../../src/disk/request-codec.js';
 import type { V3Command } from '../../src/disk/request-codec.js';
 

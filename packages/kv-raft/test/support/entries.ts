@@ -1,6 +1,6 @@
 // Log entries, identities and other small values that many tests share.
 import type { Entry, HardState } from '@corral/raft';
-import { encodeChangeContext } from '../../src/member/members.js';
+import { encodeChangeContext } from '../../src/member/state/members.js';
 import { encodeRequest } from '../../src/disk/request-codec.js';
 import { addCommand } from './counter.js';
 

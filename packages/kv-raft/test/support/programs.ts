@@ -4,7 +4,7 @@ import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { waitForStartup, temporaryDirectory } from './member.js';
-import { loopbackPrefix } from './own-network.js';
+import { loopbackPrefix } from './loopback.js';
 
 /** PATH without this repository's commands. */
 const searchPath = (process.env['PATH'] ?? '')

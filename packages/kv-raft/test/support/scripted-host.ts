@@ -3,8 +3,8 @@
 import { silentLogger } from '@corral/kit';
 import { ManualClock } from '@corral/kit/testing';
 import type { Entry, Message, Ready, Role, SnapshotMeta } from '@corral/raft';
-import { RaftHost } from '../../src/member/raft-host.js';
-import type { HostListener, HostedCore, HostedState } from '../../src/member/raft-host.js';
+import { RaftHost } from '../../src/member/raft/raft-host.js';
+import type { HostListener, HostedCore, HostedState } from '../../src/member/raft/raft-host.js';
 import { entry, makeHardState, identity } from './entries.js';
 import { MemoryStorage } from './memory-storage.js';
 import { makeReady } from './ready.js';

@@ -2,7 +2,7 @@
 import { readRecord } from '../../src/disk/record.js';
 import { segmentHeaderBytes } from '../../src/disk/segment.js';
 import type { MemoryDisk } from './memory-disk.js';
-import { walDir } from './members.js';
+import { walDir } from './storage-helpers.js';
 
 /** Returns the segment names, oldest first. */
 export async function listSegments(disk: MemoryDisk): Promise<string[]> {

@@ -103,12 +103,12 @@ export const dataFolder: readonly Mutant[] = [
     name: 'later-state-in-snapshot',
     rule: 'S11',
     does: "writes state into a snapshot that is newer than the snapshot's index",
-    file: 'kv-raft/src/member/snapshotter.ts',
+    file: 'kv-raft/src/member/raft/snapshotter.ts',
     from: 'const source = applier.beginSnapshot();',
     to: 'let source = { nextChunk: () => undefined, cancel: () => undefined };',
     also: [
       {
-        file: 'kv-raft/src/member/snapshotter.ts',
+        file: 'kv-raft/src/member/raft/snapshotter.ts',
         from: 'writer = await storage.createSnapshot(meta);',
         to: 'writer = await storage.createSnapshot(meta);\n      source = applier.beginSnapshot();',
       },
@@ -136,7 +136,7 @@ export const dataFolder: readonly Mutant[] = [
     from: 'if (await isMarkerAlive(holder, options)) {',
     to: 'if (options.pid === 0) {',
     judge: 'tests',
-    tests: 'kv-raft/test/disk/hold.test.ts',
+    tests: 'kv-raft/test/disk/acquire-data-dir.test.ts',
     violates: /sign is still touched/,
   },
   {

@@ -168,7 +168,7 @@ export const replication: readonly Mutant[] = [
     name: 'repeat-behind-snapshot',
     rule: 'R24',
     does: 'applies queued entries that a newly installed snapshot already covers',
-    file: 'kv-raft/src/member/raft-host.ts',
+    file: 'kv-raft/src/member/raft/raft-host.ts',
     from: 'of committed.filter(({ index }) => index > appliedIndex)) {',
     to: 'of committed) {',
     judge: 'tests',

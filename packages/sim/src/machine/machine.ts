@@ -1,5 +1,5 @@
 // One machine: a disk, clocks, and the life of a member on it. The member is the real one, and so is the
-// way it starts and stops (member-life.ts of kv-raft); it has no sockets and no flags.
+// way it starts and stops (member-lifecycle.ts of kv-raft); it has no sockets and no flags.
 import { silentLogger } from '@corral/kit';
 import type { Prng } from '@corral/kit';
 import {

@@ -3,22 +3,27 @@
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
 import { errorMessage, pathForLog } from '@corral/kit';
 import type { Clock, Logger, FastPathRequest } from '@corral/kit';
-import { AuthChanges } from './auth-changes.js';
+import { AuthChanges } from './auth/auth-changes.js';
 import { Gate, combineRootGates } from '../../auth/gate.js';
 import { BcryptHasher } from '../../auth/hasher.js';
 import type { PasswordHasher } from '../../auth/hasher.js';
 import { Passwords } from '../../auth/passwords.js';
-import type { Backend } from '../../member/backend.js';
-import type { MemberMetrics } from '../../member/member-metrics.js';
-import { handleAuth } from './auth-routes.js';
-import { SuspiciousRequests } from './doubts.js';
-import { unescape } from './form.js';
-import { HttpMetrics } from './http-metrics.js';
-import type { FastPathHandler } from './fast-path.js';
-import { executeKeysRequest, formBytesLimit, startStreaming, handleKeys } from './keys-routes.js';
-import type { KeysOptions, KeysResult } from './keys-routes.js';
-import { LargeResponses } from './long-answers.js';
-import { handleMembers } from './members-routes.js';
+import type { Backend } from '../../member/common/backend.js';
+import type { MemberMetrics } from '../../member/common/member-metrics.js';
+import { handleAuth } from './auth/auth-routes.js';
+import { SuspiciousRequests } from './keys/suspicious-requests.js';
+import { unescape } from './encoding/form.js';
+import { HttpMetrics } from './http/http-metrics.js';
+import type { FastPathHandler } from './http/fast-path.js';
+import {
+  executeKeysRequest,
+  formBytesLimit,
+  startStreaming,
+  handleKeys,
+} from './keys/keys-routes.js';
+import type { KeysOptions, KeysResult } from './keys/keys-routes.js';
+import { LargeResponses } from './keys/large-responses.js';
+import { handleMembers } from './admin/members-routes.js';
 import {
   internalErrorResponse,
   plainTextType,
@@ -26,19 +31,19 @@ import {
   sendApiError,
   sendPlainError,
   sendText,
-} from './reply.js';
-import type { BufferedResponse } from './reply.js';
-import { handleStatus } from './status-routes.js';
-import type { V3Routes } from './v3-service.js';
-import { rejectOversizedHead } from './request-limits.js';
+} from './http/responses.js';
+import type { BufferedResponse } from './http/responses.js';
+import { handleStatus } from './admin/status-routes.js';
+import type { V3Routes } from './http/v3-service.js';
+import { rejectOversizedHead } from './http/request-limits.js';
 import { noLimits } from '../../config/limits.js';
-import { isWatch } from './watch-reader.js';
-import { Watches } from './watches.js';
+import { isWatch } from './http/watch-reader.js';
+import { Watches } from './keys/watches.js';
 import type { RequestLimits } from '../../config/limits.js';
-import type { AuthRoutes } from './auth-routes.js';
-import type { StatusOptions } from './status-routes.js';
-import type { Profiling } from './pprof-routes.js';
-import type { WatchReader } from './watch-reader.js';
+import type { AuthRoutes } from './auth/auth-routes.js';
+import type { StatusOptions } from './admin/status-routes.js';
+import type { Profiling } from './admin/pprof-routes.js';
+import type { WatchReader } from './http/watch-reader.js';
 
 export type AppOptions = {
   readonly backend: Backend;
@@ -251,7 +256,7 @@ export class App implements FastPathHandler {
 
   /** Imports the profiling routes on first use, because normal operation does not need them. */
   async #loadProfiling(): Promise<Profiling> {
-    const { Profiling } = await import('./pprof-routes.js');
+    const { Profiling } = await import('./admin/pprof-routes.js');
     return new Profiling(this.#status);
   }
 

@@ -5,7 +5,7 @@ import { compactionRequest } from '@corral/etcd3';
 import { errorMessage } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import { commandType } from './machine/commands.js';
-import { etcdError } from './calls/refusals.js';
+import { etcdError } from './calls/errors.js';
 import type { V3Member } from './calls/v3-member.js';
 import type { AutoCompaction } from '../../config/limits.js';
 

@@ -8,7 +8,7 @@ import type { Calls } from './calls/calls.js';
 import { clusterCalls } from './calls/cluster-calls.js';
 import { kvCalls } from './calls/kv-calls.js';
 import { keepAliveCall, leaseCalls } from './calls/lease-calls.js';
-import type { LeaseManager } from './calls/lease-keeper.js';
+import type { LeaseManager } from './calls/lease-manager.js';
 import { maintenanceCalls } from './calls/maintenance-calls.js';
 import { SnapshotStream } from './calls/snapshot-call.js';
 import type { V3Member } from './calls/v3-member.js';

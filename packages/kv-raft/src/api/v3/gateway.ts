@@ -17,9 +17,9 @@ import { isWebSocketRequest } from '@corral/kit';
 import type { Admission } from './calls/admission.js';
 import type { Calls, StreamCall, UnaryCall } from './calls/calls.js';
 import type { Caller } from './calls/callers.js';
-import { onClientGone } from '../v2/client-gone.js';
-import { sendFailure } from './json-bodies.js';
-import type { JsonBodyWriter } from './json-bodies.js';
+import { onClientGone } from '../v2/http/client-gone.js';
+import { sendFailure } from './json-body-writer.js';
+import type { JsonBodyWriter } from './json-body-writer.js';
 import { JsonStream } from './json-stream.js';
 import { serveWebSocket } from './web-sockets/serve-web-socket.js';
 

@@ -1,7 +1,7 @@
 // The health endpoints of etcd 3.5 (etcdhttp/health.go): /health in JSON, and /livez and /readyz as
 // lists of checks.
 import { Counter, errorMessage, renderFamily } from '@corral/kit';
-import type { HealthResult } from '../v2/v3-service.js';
+import type { HealthResult } from '../v2/http/v3-service.js';
 import { alarmKind, alarmName } from './machine/alarms.js';
 import type { V3Member } from './calls/v3-member.js';
 

@@ -3,8 +3,8 @@ import type { ServerResponse } from 'node:http';
 import { writeJsonStreamFailure } from '@corral/etcd3';
 import type { Failure, MessageType } from '@corral/etcd3';
 import type { StreamClient } from './calls/calls.js';
-import { writeOkHead, sendStreamFailure } from './json-bodies.js';
-import type { JsonBodyWriter } from './json-bodies.js';
+import { writeOkHead, sendStreamFailure } from './json-body-writer.js';
+import type { JsonBodyWriter } from './json-body-writer.js';
 import { Outbox } from './outbox.js';
 
 export class JsonStream implements StreamClient<object> {

@@ -7,13 +7,13 @@ import { expect, it, onTestFinished } from 'vitest';
 import { AutoCompactor, memberHistory } from '../../../src/api/v3/auto-compaction.js';
 import type { AutoCompaction } from '../../../src/config/limits.js';
 import { commandType } from '../../../src/api/v3/machine/commands.js';
-import { etcdError } from '../../../src/api/v3/calls/refusals.js';
+import { etcdError } from '../../../src/api/v3/calls/errors.js';
 import { prepareV3 } from '../../../src/api/v3/v3-api.js';
 import { V3Machine } from '../../../src/api/v3/machine/v3-machine.js';
 import { V3Member } from '../../../src/api/v3/calls/v3-member.js';
 import { readV3Settings } from '../../../src/config/v3-settings.js';
 import { FakeHasher } from '../../support/fake-hasher.js';
-import { idleBackend } from '../../support/served-backend.js';
+import { idleBackend } from '../../support/fake-backend.js';
 import { startCluster } from '../../support/test-cluster.js';
 
 const minuteMs = 60_000;

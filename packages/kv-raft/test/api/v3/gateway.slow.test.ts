@@ -9,11 +9,11 @@ import { describe, expect, it } from 'vitest';
 import { Admission } from '../../../src/api/v3/calls/admission.js';
 import type { Calls } from '../../../src/api/v3/calls/calls.js';
 import { createGateway } from '../../../src/api/v3/gateway.js';
-import { JsonBodyWriter } from '../../../src/api/v3/json-bodies.js';
+import { JsonBodyWriter } from '../../../src/api/v3/json-body-writer.js';
 import { Scheduler } from '../../../src/api/v3/machine/scheduler.js';
 import { exchange, open } from '../../support/exchange.js';
 import { sharedMember } from '../../support/member.js';
-import { idleBackend } from '../../support/served-backend.js';
+import { idleBackend } from '../../support/fake-backend.js';
 
 const member = sharedMember(['--enable-v3']);
 const largeLimitMember = sharedMember(['--enable-v3', '--max-request-bytes', '10485760']);

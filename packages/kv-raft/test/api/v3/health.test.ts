@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { alarmAction, alarmKind } from '../../../src/api/v3/machine/alarms.js';
 import { Health } from '../../../src/api/v3/health.js';
-import { etcdError } from '../../../src/api/v3/calls/refusals.js';
+import { etcdError } from '../../../src/api/v3/calls/errors.js';
 import { V3Machine } from '../../../src/api/v3/machine/v3-machine.js';
 import type { V3Member } from '../../../src/api/v3/calls/v3-member.js';
 import { ManualClock } from '@corral/kit/testing';

@@ -3,14 +3,14 @@ import { seededPrng } from '@corral/kit';
 import { onTestFinished, describe, expect, it } from 'vitest';
 import { commandType, encodeNumbers } from '../../../src/api/v3/machine/commands.js';
 import { leaseCalls } from '../../../src/api/v3/calls/lease-calls.js';
-import { LeaseManager } from '../../../src/api/v3/calls/lease-keeper.js';
+import { LeaseManager } from '../../../src/api/v3/calls/lease-manager.js';
 import { V3Machine } from '../../../src/api/v3/machine/v3-machine.js';
 import { V3Member } from '../../../src/api/v3/calls/v3-member.js';
 import type { Failover } from '../../../src/config/failover.js';
 import { putRequest } from '@corral/etcd3';
 import { startCluster } from '../../support/test-cluster.js';
 import type { TestCluster } from '../../support/test-cluster.js';
-import { anonymousCaller } from '../../support/anyone.js';
+import { anonymousCaller } from '../../support/anonymous-caller.js';
 
 const electionMs = 1_000;
 

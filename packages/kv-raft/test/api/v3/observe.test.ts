@@ -7,9 +7,9 @@ import type { QueueDependencies } from '../../../src/api/v3/locks/queue.js';
 import { V3Machine } from '../../../src/api/v3/machine/v3-machine.js';
 import { V3Member } from '../../../src/api/v3/calls/v3-member.js';
 import { Watches } from '../../../src/api/v3/calls/watches.js';
-import { anonymousCaller } from '../../support/anyone.js';
-import { takeSnapshot } from '../../support/applying.js';
-import { idleBackend } from '../../support/served-backend.js';
+import { anonymousCaller } from '../../support/anonymous-caller.js';
+import { takeSnapshot } from '../../support/applier-helpers.js';
+import { idleBackend } from '../../support/fake-backend.js';
 import { runEventLoop } from '../../support/test-cluster.js';
 
 it('keeps reporting leaders after installing a snapshot with a compacted history', async () => {

@@ -3,12 +3,12 @@
 // whose auth token has not been replicated yet waits for it.
 import type { RpcName } from '@corral/etcd3';
 import type { Clock } from '@corral/kit';
-import type { Backend } from '../../../member/backend.js';
+import type { Backend } from '../../../member/common/backend.js';
 import type { Caller, Callers } from './callers.js';
 import type { StreamClient, OpenStream, StreamCall, UnaryCall } from './calls.js';
-import { callAfterToken, openAfterToken } from './late-tokens.js';
-import { LeaderMonitor, leaderlessChecksMax } from './leader-demand.js';
-import { etcdError } from './refusals.js';
+import { callAfterToken, openAfterToken } from './token-wait.js';
+import { LeaderMonitor, leaderlessChecksMax } from './leader-monitor.js';
+import { etcdError } from './errors.js';
 
 type AnyUnary = UnaryCall<object, object>;
 type AnyStream = StreamCall<object, object>;

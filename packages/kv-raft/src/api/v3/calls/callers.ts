@@ -2,8 +2,8 @@
 import type { Socket } from 'node:net';
 import type { Requester, AuthStore } from '@corral/mvcc';
 import { anonymous } from '@corral/mvcc';
-import { identifySender } from '../../v2/sender.js';
-import { etcdError, throwIfRejected } from './refusals.js';
+import { identifySender } from '../../v2/http/sender.js';
+import { etcdError, throwIfRejected } from './errors.js';
 import type { Tokens } from '../machine/tokens.js';
 import type { WebTokens } from './web-tokens.js';
 

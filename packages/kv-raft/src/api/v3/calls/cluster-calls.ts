@@ -6,11 +6,11 @@ import type {
   Member,
   MemberOutcome,
   MemberRejection,
-} from '../../../member/backend.js';
+} from '../../../member/common/backend.js';
 import type { Caller } from './callers.js';
 import type { UnaryCalls } from './calls.js';
-import { raftError, etcdError } from './refusals.js';
-import type { FailureName } from './refusals.js';
+import { raftError, etcdError } from './errors.js';
+import type { FailureName } from './errors.js';
 import { parseHexId } from './v3-member.js';
 import type { V3Member } from './v3-member.js';
 

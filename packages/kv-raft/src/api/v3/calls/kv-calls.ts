@@ -17,8 +17,8 @@ import type {
 import type { UnaryCalls } from './calls.js';
 import { commandType } from '../machine/commands.js';
 import { whenDone } from '../machine/scheduler.js';
-import { throwIfRejected } from './refusals.js';
-import { estimatePutBytes, estimateTxnBytes, requireNoCorruption, requireSpace } from './space.js';
+import { throwIfRejected } from './errors.js';
+import { estimatePutBytes, estimateTxnBytes, requireNoCorruption, requireSpace } from './quota.js';
 import type { CallResult, V3Member } from './v3-member.js';
 
 export function kvCalls(member: V3Member) {

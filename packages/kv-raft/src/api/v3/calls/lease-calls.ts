@@ -10,9 +10,9 @@ import { checkLeaseGrant } from '@corral/mvcc';
 import type { HeaderResponse, LeaseGrantResponse } from '@corral/mvcc';
 import type { StreamClient, StreamCall, UnaryCalls } from './calls.js';
 import { commandType } from '../machine/commands.js';
-import type { LeaseManager } from './lease-keeper.js';
-import { throwIfRejected } from './refusals.js';
-import { requireNoCorruption, requireSpace, leaseBytes } from './space.js';
+import type { LeaseManager } from './lease-manager.js';
+import { throwIfRejected } from './errors.js';
+import { requireNoCorruption, requireSpace, leaseBytes } from './quota.js';
 import type { V3Member } from './v3-member.js';
 
 export type LeaseOptions = {

@@ -5,7 +5,7 @@ import { storageVersion, v3ServerVersion } from '../../../config/version.js';
 import { alarmAction, alarmKind } from '../machine/alarms.js';
 import type { UnaryCalls } from './calls.js';
 import { commandType } from '../machine/commands.js';
-import { etcdError } from './refusals.js';
+import { etcdError } from './errors.js';
 import { parseHexId } from './v3-member.js';
 import type { V3Member } from './v3-member.js';
 

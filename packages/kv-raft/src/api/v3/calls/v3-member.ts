@@ -2,7 +2,7 @@
 import type { ResponseHeader } from '@corral/etcd3';
 import type { Clock } from '@corral/kit';
 import type { Result } from '@corral/mvcc';
-import type { Backend, ProposalOutcome } from '../../../member/backend.js';
+import type { Backend, ProposalOutcome } from '../../../member/common/backend.js';
 import type { V3Command } from '../../../disk/request-codec.js';
 import { Callers } from './callers.js';
 import type { Caller } from './callers.js';
@@ -12,8 +12,8 @@ import { V3Counts } from './counts.js';
 import { StoreTimes } from './store-times.js';
 import { defaultV3Limits } from '../../../config/limits.js';
 import type { V3Limits } from '../../../config/limits.js';
-import { raftError, etcdError } from './refusals.js';
-import type { FailureName } from './refusals.js';
+import { raftError, etcdError } from './errors.js';
+import type { FailureName } from './errors.js';
 import type { V3Machine } from '../machine/v3-machine.js';
 
 /** The size of an empty etcd database. Clients expect a nonzero size. */

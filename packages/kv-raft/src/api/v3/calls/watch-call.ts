@@ -6,7 +6,7 @@ import { checkWatch } from '@corral/mvcc';
 import type { Event, WatchReadResult, Watcher } from '@corral/mvcc';
 import type { Caller } from './callers.js';
 import type { StreamClient, OpenStream } from './calls.js';
-import { etcdError, throwIfRejected, formatGoError } from './refusals.js';
+import { etcdError, throwIfRejected, formatGoError } from './errors.js';
 import { whenDone } from '../machine/scheduler.js';
 import type { V3Member } from './v3-member.js';
 

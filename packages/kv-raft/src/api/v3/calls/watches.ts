@@ -6,7 +6,7 @@ import { GrpcError, grpcStatus } from '@corral/grpc';
 import type { Clock } from '@corral/kit';
 import type { Caller } from './callers.js';
 import type { StreamClient } from './calls.js';
-import { etcdError } from './refusals.js';
+import { etcdError } from './errors.js';
 import type { V3Member } from './v3-member.js';
 import { Waiters } from './waiters.js';
 import { WatchStream } from './watch-call.js';

@@ -4,7 +4,7 @@ import type { LeaderResponse } from '@corral/etcd3';
 import type { Watcher } from '@corral/mvcc';
 import type { Caller } from '../calls/callers.js';
 import type { StreamClient, OpenStream } from '../calls/calls.js';
-import { throwIfRejected } from '../calls/refusals.js';
+import { throwIfRejected } from '../calls/errors.js';
 import { oldestKeyRequest, queueRange } from './queue.js';
 import type { QueueDependencies } from './queue.js';
 

@@ -6,7 +6,7 @@ import type { KeyValue, TxnRequest } from '@corral/mvcc';
 import type { Caller } from '../calls/callers.js';
 import type { kvCalls } from '../calls/kv-calls.js';
 import type { leaseCalls } from '../calls/lease-calls.js';
-import { etcdError } from '../calls/refusals.js';
+import { etcdError } from '../calls/errors.js';
 import type { V3Member } from '../calls/v3-member.js';
 import type { Watches } from '../calls/watches.js';
 

@@ -7,7 +7,7 @@ import type { ClientRequest, IncomingMessage, RequestListener, ServerResponse } 
 import type { Socket } from 'node:net';
 import { JsonValueScanner } from '@corral/etcd3';
 import { LineSplitter, memoryConnection, hijackConnection } from '@corral/kit';
-import { sendPlainError } from '../../v2/reply.js';
+import { sendPlainError } from '../../v2/http/responses.js';
 import { FrameError, FrameReader, writeFrame } from './frames.js';
 import type { Frame } from './frames.js';
 

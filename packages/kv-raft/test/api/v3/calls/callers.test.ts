@@ -6,8 +6,8 @@ import { Admission } from '../../../../src/api/v3/calls/admission.js';
 import { Callers } from '../../../../src/api/v3/calls/callers.js';
 import type { Caller } from '../../../../src/api/v3/calls/callers.js';
 import { Tokens } from '../../../../src/api/v3/machine/tokens.js';
-import { anonymousCaller } from '../../../support/anyone.js';
-import { idleBackend } from '../../../support/served-backend.js';
+import { anonymousCaller } from '../../../support/anonymous-caller.js';
+import { idleBackend } from '../../../support/fake-backend.js';
 
 it('delays calls and streams only for tokens that are ahead of the applied index', async () => {
   const auth = new AuthStore();

@@ -1,7 +1,7 @@
 // The response to a lease renewal.
 import { expect, it } from 'vitest';
 import { keepAliveCall } from '../../../../src/api/v3/calls/lease-calls.js';
-import { anonymousCaller } from '../../../support/anyone.js';
+import { anonymousCaller } from '../../../support/anonymous-caller.js';
 
 type KeepAliveArgs = Parameters<typeof keepAliveCall>;
 

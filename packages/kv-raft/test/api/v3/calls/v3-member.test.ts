@@ -5,9 +5,9 @@ import { expect, it } from 'vitest';
 import { commandType } from '../../../../src/api/v3/machine/commands.js';
 import { V3Machine } from '../../../../src/api/v3/machine/v3-machine.js';
 import { V3Member } from '../../../../src/api/v3/calls/v3-member.js';
-import type { Backend, ProposalOutcome } from '../../../../src/member/backend.js';
+import type { Backend, ProposalOutcome } from '../../../../src/member/common/backend.js';
 import type { V3Command } from '../../../../src/disk/request-codec.js';
-import { anonymousCaller } from '../../../support/anyone.js';
+import { anonymousCaller } from '../../../support/anonymous-caller.js';
 
 it('retries a write with its original bytes, even if the caller has reused the buffer', async () => {
   const clock = new ManualClock();

@@ -8,9 +8,9 @@ import { V3Machine } from '../../../../src/api/v3/machine/v3-machine.js';
 import { V3Member } from '../../../../src/api/v3/calls/v3-member.js';
 import { Watches } from '../../../../src/api/v3/calls/watches.js';
 import type { Failover } from '../../../../src/config/failover.js';
-import type { Backend, Member } from '../../../../src/member/backend.js';
-import { idleBackend } from '../../../support/served-backend.js';
-import { anonymousCaller } from '../../../support/anyone.js';
+import type { Backend, Member } from '../../../../src/member/common/backend.js';
+import { idleBackend } from '../../../support/fake-backend.js';
+import { anonymousCaller } from '../../../support/anonymous-caller.js';
 
 const createDefaults = { rangeEnd: '', startRevision: 0, filters: [], prevKv: false, watchId: 0 };
 

@@ -18,7 +18,7 @@ import type { V3Member } from '../../../../src/api/v3/calls/v3-member.js';
 import { Passwords } from '../../../../src/auth/passwords.js';
 import { readAuthToken, signMethods } from '../../../../src/config/auth-token.js';
 import { etcd } from '../../../../src/config/flags.js';
-import { anonymousCaller } from '../../../support/anyone.js';
+import { anonymousCaller } from '../../../support/anonymous-caller.js';
 import { FakeHasher, fakeHash } from '../../../support/fake-hasher.js';
 import { startSingleMember } from '../../../support/member.js';
 import { hasEtcd, startEtcd } from '../../../support/programs.js';

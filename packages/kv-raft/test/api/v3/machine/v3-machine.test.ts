@@ -6,11 +6,11 @@ import { describe, expect, it } from 'vitest';
 import { alarmAction, alarmKind } from '../../../../src/api/v3/machine/alarms.js';
 import { commandType, encodeNumbers } from '../../../../src/api/v3/machine/commands.js';
 import { V3Machine } from '../../../../src/api/v3/machine/v3-machine.js';
-import { Applier } from '../../../../src/member/applier.js';
-import type { LongCommand } from '../../../../src/member/machine.js';
+import { Applier } from '../../../../src/member/state/applier.js';
+import type { LongCommand } from '../../../../src/member/state/machine.js';
 import { encodeRequest } from '../../../../src/disk/request-codec.js';
 import { hasExtraSections } from '../../../../src/disk/state-snapshot.js';
-import { noopListener, takeSnapshot } from '../../../support/applying.js';
+import { noopListener, takeSnapshot } from '../../../support/applier-helpers.js';
 import { setEntry } from '../../../support/entries.js';
 
 class TestLog {

@@ -6,7 +6,7 @@ import { exchange } from '../../../support/exchange.js';
 import { sharedMember, startSingleMember, temporaryDirectory } from '../../../support/member.js';
 import { V3Client } from '../../../support/v3-client.js';
 import { WebSocketClient } from '../../../support/web-socket.js';
-import { runScenario, scenarios } from './talks.js';
+import { runScenario, scenarios } from './scenarios.js';
 
 const member = sharedMember(['--enable-v3']);
 

@@ -1,0 +1,225 @@
+// Handlers for /v2/members: list, add, remove and update. See members_api.md in the etcd 2.3
+// documentation.
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { errorMessage } from '@corral/kit';
+import { parseUrl, readBody } from '@corral/server-kit';
+import type {
+  Backend,
+  Member,
+  MemberOutcome,
+  MemberRejection,
+} from '../../../member/common/backend.js';
+import type { RootGate } from '../../../auth/gate.js';
+import { requireRoot } from '../auth/auth-routes.js';
+import { goJsonError } from '../encoding/json-error.js';
+import { goField, goJson } from '../encoding/json.js';
+import { failureText, sendMessage, sendMethodNotAllowed, sendText } from '../http/responses.js';
+import type { V3Routes } from '../http/v3-service.js';
+
+const jsonBytesMax = 1024 * 1024;
+
+type MembersOptions = {
+  readonly backend: Backend;
+  readonly gate: RootGate;
+  readonly v3?: V3Routes | undefined;
+};
+
+/** `path` starts with /v2/members. */
+export async function handleMembers(
+  { backend, gate, v3 }: MembersOptions,
+  request: IncomingMessage,
+  response: ServerResponse,
+  path: string,
+): Promise<void> {
+  const { method } = request;
+  const subpath = path.slice('/v2/members'.length).replace(/^\//, '');
+  const isChange = method === 'POST' || method === 'PUT' || method === 'DELETE';
+  if (isChange && v3 !== undefined && !(await catchUp(backend, response))) return;
+  if (isChange && !(await requireRoot(gate, request, response))) return;
+  switch (method) {
+    case 'GET':
+      handleGet(backend, response, subpath);
+      break;
+    case 'POST': {
+      const urls = await readPeerUrls(backend, request, response);
+      if (urls === undefined) return;
+      const outcome = await backend.addMember(urls);
+      if (outcome.ok) sendJson(response, backend, 201, `${renderMember(outcome.member)}\n`);
+      else sendRejection(response, backend, outcome.refusal, '');
+      break;
+    }
+    case 'PUT': {
+      const id = readId(backend, response, subpath);
+      if (id === undefined) return;
+      const urls = await readPeerUrls(backend, request, response);
+      if (urls === undefined) return;
+      sendChangeResult(response, backend, await backend.updateMember(id, urls), id, 'update');
+      break;
+    }
+    case 'DELETE': {
+      const id = readId(backend, response, subpath);
+      if (id === undefined) return;
+      sendChangeResult(response, backend, await backend.removeMember(id), id, 'remove');
+      break;
+    }
+    default:
+      sendMethodNotAllowed(response, 'GET,POST,DELETE,PUT');
+  }
+}
+
+/**
+ * Waits for a read barrier, because a lagging member may not know yet that v3 auth is enabled.
+ * Returns false after sending an error response.
+ */
+async function catchUp(backend: Backend, response: ServerResponse): Promise<boolean> {
+  let outcome = await backend.readBarrierV3();
+  // Retry once, because in the v2 API a membership change survives a leader election.
+  if (!outcome.ok && outcome.failure === 'E_RAFT_LEADER_CHANGED') {
+    outcome = await backend.readBarrierV3();
+  }
+  if (!outcome.ok) sendMessage(response, backend.clusterId, 500, failureText(outcome.failure));
+  return outcome.ok;
+}
+
+export function renderMember(member: Member): string {
+  return goJson({
+    id: member.id,
+    name: member.name,
+    peerURLs: member.peerUrls,
+    clientURLs: member.clientUrls,
+  });
+}
+
+function handleGet(backend: Backend, response: ServerResponse, subpath: string): void {
+  if (subpath === '') {
+    const members = backend.members().map(renderMember);
+    sendJson(response, backend, 200, `{"members":[${members.join(',')}]}\n`);
+  } else if (subpath === 'leader') {
+    const leader = backend.leader();
+    if (leader === undefined) sendMessage(response, backend.clusterId, 503, 'During election');
+    else sendJson(response, backend, 200, `${renderMember(leader)}\n`);
+  } else {
+    sendMessage(response, backend.clusterId, 404, 'Not found');
+  }
+}
+
+function sendChangeResult(
+  response: ServerResponse,
+  backend: Backend,
+  outcome: MemberOutcome,
+  memberId: string,
+  change: 'update' | 'remove',
+): void {
+  if (!outcome.ok) {
+    sendRejection(response, backend, outcome.refusal, memberId, change);
+    return;
+  }
+  response.writeHead(204, ['X-Etcd-Cluster-Id', backend.clusterId]);
+  response.end();
+}
+
+/** Returns undefined after sending an error response. */
+async function readPeerUrls(
+  backend: Backend,
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<readonly string[] | undefined> {
+  // As in etcd 3, the type is case-insensitive only if the header has a parameter.
+  const header = request.headers['content-type'] ?? '';
+  const semicolon = header.indexOf(';');
+  const type = semicolon < 0 ? header : header.slice(0, semicolon).trim().toLowerCase();
+  const body = await readBody(request, jsonBytesMax);
+  if (type !== 'application/json') {
+    const message = `Bad Content-Type ${type}, accept application/json`;
+    sendMessage(response, backend.clusterId, 415, message);
+    return undefined;
+  }
+  if (body === undefined) {
+    sendMessage(response, backend.clusterId, 413, `the body is larger than ${jsonBytesMax} bytes`);
+    return undefined;
+  }
+  try {
+    return parsePeerUrlsField(parseJson(body.toString('utf8')));
+  } catch (error) {
+    sendMessage(response, backend.clusterId, 400, errorMessage(error));
+    return undefined;
+  }
+}
+
+/** Parses JSON, and throws with the error message of Go's decoder. */
+function parseJson(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch (error) {
+    throw new Error(goJsonError(text), { cause: error });
+  }
+}
+
+function parsePeerUrlsField(parsed: unknown): readonly string[] {
+  const peerURLs = goField(parsed, 'peerURLs') ?? [];
+  if (!Array.isArray(peerURLs) || !peerURLs.every((url) => typeof url === 'string')) {
+    throw new Error(
+      'json: "peerURLs" must be a list of strings: {"peerURLs":["http://host:port"]}',
+    );
+  }
+  if (peerURLs.length === 0) throw new Error('no valid URLs given');
+  return peerURLs.map((url) => parseUrl(url.trim())).sort();
+}
+
+function sendRejection(
+  response: ServerResponse,
+  backend: Backend,
+  rejection: MemberRejection,
+  memberId: string,
+  change?: 'update' | 'remove',
+): void {
+  switch (rejection.kind) {
+    case 'id-exists':
+      sendMessage(response, backend.clusterId, 409, 'etcdserver: ID exists');
+      break;
+    case 'peer-url-exists':
+      sendMessage(response, backend.clusterId, 409, 'etcdserver: peerURL exists');
+      break;
+    case 'not-found':
+      sendMessage(response, backend.clusterId, 404, `No such member: ${memberId}`);
+      break;
+    case 'removed':
+      if (change === 'remove') {
+        sendMessage(response, backend.clusterId, 410, `Member permanently removed: ${memberId}`);
+      } else {
+        sendMessage(response, backend.clusterId, 500, `Member permanently removed: ${memberId}`);
+      }
+      break;
+    case 'learner':
+      // Only v3 requests can be rejected for this reason.
+      sendMessage(response, backend.clusterId, 500, `learner: ${rejection.problem}`);
+      break;
+    case 'unsafe':
+    case 'unhealthy':
+      sendMessage(response, backend.clusterId, 500, rejection.reason);
+      break;
+    case 'failed':
+      sendMessage(response, backend.clusterId, 500, failureText(rejection.failure));
+      break;
+    default:
+      rejection satisfies never;
+  }
+}
+
+function sendJson(response: ServerResponse, backend: Backend, status: number, body: string): void {
+  const headers = ['Content-Type', 'application/json', 'X-Etcd-Cluster-Id', backend.clusterId];
+  sendText(response, status, headers, body);
+}
+
+/** Returns the member ID in hex without leading zeros, or undefined after sending an error response. */
+function readId(backend: Backend, response: ServerResponse, text: string): string | undefined {
+  if (text === '') {
+    sendMethodNotAllowed(response, undefined, ['X-Etcd-Cluster-Id', backend.clusterId]);
+    return undefined;
+  }
+  if (!/^[0-9a-fA-F]{1,16}$/.test(text)) {
+    sendMessage(response, backend.clusterId, 404, `No such member: ${text}`);
+    return undefined;
+  }
+  return text.toLowerCase().replace(/^0+(?=.)/, '');
+}

@@ -1,0 +1,281 @@
+// Serves simple, complete key requests (see `FastPathParser` in @corral/kit) without Node's HTTP
+// parser. On any other request, the connection is passed to Node's server. The responses come from
+// keys-routes.ts and are byte for byte what Node would send, which fast-path.test.ts checks.
+//
+// A GET takes 60% of the CPU time that it takes through Node's parser, and a quorum GET 50%. This
+// was measured against the preceding commit with `npm run bench -- get quorum-get --against`.
+import { STATUS_CODES } from 'node:http';
+import type { Socket } from 'node:net';
+import { FastPathParser } from '@corral/kit';
+import type { Clock, FastPathRequest } from '@corral/kit';
+import { unchunkedBytesMax } from './responses.js';
+import type { BufferedResponse } from './responses.js';
+import { SocketReader } from './watch-reader.js';
+import type { WatchReader } from './watch-reader.js';
+
+export interface FastPathHandler {
+  /**
+   * Returns the response, or undefined to leave the request to Node's server. 'pieces' means that
+   * the response is streamed to the reader from `createReader`. Never throws or rejects.
+   */
+  answer(
+    request: FastPathRequest,
+    createReader: () => WatchReader,
+  ): BufferedResponse | 'pieces' | Promise<BufferedResponse | 'pieces'> | undefined;
+  /** If true, each connection is closed after its current response. */
+  readonly isDraining: boolean;
+}
+
+type Fallback = (bytes: Buffer) => void;
+
+export type FastPathOptions = {
+  /** Called when a connection becomes busy: it awaits a response, or the client has yet to read one. */
+  readonly onBusy: (socket: Socket) => void;
+  /** Called when a connection's response has been flushed. */
+  readonly onIdle: (socket: Socket) => void;
+  /** Idle connections are closed after this time. */
+  readonly idleMs: number;
+};
+
+export class FastPath {
+  readonly options: FastPathOptions;
+  #handler: FastPathHandler | undefined;
+  #clock: Clock | undefined;
+  readonly #requests = new FastPathParser();
+  #cachedDate = { second: 0, text: '' };
+
+  constructor(options: FastPathOptions) {
+    this.options = options;
+  }
+
+  /** Enables the fast path. Until then, every request goes to Node's server. */
+  serve(handler: FastPathHandler, clock: Clock): void {
+    this.#handler = handler;
+    this.#clock = clock;
+  }
+
+  get handler(): FastPathHandler | undefined {
+    return this.#handler;
+  }
+
+  /**
+   * Serves a connection, from which `firstBytes` were already read. On the first request that the
+   * fast path cannot handle, calls `fallback` with the unprocessed bytes.
+   */
+  accept(socket: Socket, fallback: Fallback, firstBytes?: Buffer): void {
+    new FastPathConnection(this, socket, fallback).start(firstBytes);
+  }
+
+  /** Parses the request at the start of `bytes`. Returns undefined if it is not eligible for the fast path. */
+  read(bytes: Buffer, socket: Socket): FastPathRequest | undefined {
+    return this.#requests.read(bytes, socket);
+  }
+
+  /** The value of the Date header, cached for one second. */
+  date(): string {
+    const second = Math.floor((this.#clock?.wallTime() ?? 0) / 1000);
+    if (second !== this.#cachedDate.second) {
+      this.#cachedDate = { second, text: new Date(second * 1000).toUTCString() };
+    }
+    return this.#cachedDate.text;
+  }
+}
+
+/**
+ * Serves the requests of one connection sequentially. Data that arrives while a response is pending
+ * or unflushed stays in the socket's buffer, in order. The socket is paused only if there is such
+ * data, because pausing and resuming it for every request costs 3% of a member's time.
+ */
+class FastPathConnection {
+  readonly #fastPath: FastPath;
+  readonly #socket: Socket;
+  readonly #fallback: Fallback;
+  #isAwaitingResponse = false;
+  /** Set while a response is being streamed. */
+  #reader: SocketReader | undefined;
+  /**
+   * True if a request was pipelined after a watch. The socket is not read until the watch ends, so
+   * only the idle timeout can detect a disconnect. (Node's server keeps reading. No known client
+   * pipelines after a watch.)
+   */
+  #isBlockedByWatch = false;
+  /** True once the client has half-closed the connection. */
+  #hasClientEnded = false;
+
+  constructor(fastPath: FastPath, socket: Socket, fallback: Fallback) {
+    this.#fastPath = fastPath;
+    this.#socket = socket;
+    this.#fallback = fallback;
+  }
+
+  start(firstBytes: Buffer | undefined): void {
+    const socket = this.#socket;
+    socket.on('data', this.#onData);
+    socket.on('end', this.#onEnd);
+    socket.on('close', this.#onClose);
+    socket.on('timeout', this.#onTimeout);
+    socket.on('error', this.#onError);
+    socket.on('drain', this.#onDrain);
+    socket.setTimeout(this.#fastPath.options.idleMs);
+    if (firstBytes !== undefined) this.#onData(firstBytes);
+  }
+
+  /**
+   * Requests that arrive in one chunk get their responses in one write, as far as those are
+   * available synchronously.
+   */
+  readonly #onData = (chunk: Buffer): void => {
+    const socket = this.#socket;
+    let rest = chunk;
+    while (rest.length > 0 && !this.#isBusy()) {
+      const request = this.#fastPath.read(rest, socket);
+      const isLast = request === undefined || request.length === rest.length;
+      if (!isLast && socket.writableCorked === 0) socket.cork();
+      if (request === undefined || !this.#tryHandle(request)) {
+        this.#fallBackToNode(rest);
+        return;
+      }
+      rest = rest.subarray(request.length);
+    }
+    if (rest.length > 0) {
+      this.#isBlockedByWatch = this.#reader !== undefined;
+      socket.pause();
+      socket.unshift(rest);
+    }
+    socket.uncork();
+  };
+
+  /** While the connection is busy, new data stays in the socket's buffer. */
+  #isBusy(): boolean {
+    return this.#isAwaitingResponse || this.#socket.isPaused() || !this.#socket.writable;
+  }
+
+  /** Returns false if the request must go to Node's server. */
+  #tryHandle(request: FastPathRequest): boolean {
+    const response = this.#fastPath.handler?.answer(request, this.#createReader);
+    if (response === undefined) return false;
+    if (response instanceof Promise) {
+      this.#isAwaitingResponse = true;
+      this.#fastPath.options.onBusy(this.#socket);
+      void response.then((resolved) => {
+        if (resolved === 'pieces') return;
+        this.#isAwaitingResponse = false;
+        this.#write(resolved);
+      });
+    } else if (response !== 'pieces') {
+      this.#endWatch();
+      this.#write(response);
+    }
+    return true;
+  }
+
+  readonly #onEnd = (): void => {
+    this.#hasClientEnded = true;
+    if (this.#reader !== undefined) this.#reader.notifyGone();
+    else if (!this.#isAwaitingResponse) this.#socket.end();
+  };
+
+  readonly #onClose = (): void => {
+    this.#reader?.notifyGone();
+  };
+
+  readonly #onTimeout = (): void => {
+    // A socket that is blocked by a watch is not read, so a disconnect would go unnoticed.
+    if (!this.#isAwaitingResponse || this.#isBlockedByWatch) this.#socket.destroy();
+  };
+
+  readonly #onError = (): void => {
+    this.#socket.destroy();
+  };
+
+  readonly #createReader = (): WatchReader => {
+    this.#isAwaitingResponse = true;
+    this.#fastPath.options.onBusy(this.#socket);
+    this.#reader = new SocketReader(this.#socket, {
+      formatHead: (headers) => this.#formatHead(200, headers, false),
+      onEnd: () => {
+        this.#endWatch();
+        // The response head promised keep-alive. If the member is draining, the next request on
+        // this connection is told so.
+        this.#afterWrite(!this.#socket.writableNeedDrain, this.#hasClientEnded);
+      },
+    });
+    return this.#reader;
+  };
+
+  #endWatch(): void {
+    this.#isAwaitingResponse = false;
+    this.#isBlockedByWatch = false;
+    this.#reader = undefined;
+  }
+
+  /** Called when the response has been flushed. */
+  readonly #onDrain = (): void => {
+    if (this.#reader !== undefined) return;
+    this.#fastPath.options.onIdle(this.#socket);
+    if (this.#socket.isPaused()) this.#socket.resume();
+  };
+
+  #fallBackToNode(bytes: Buffer): void {
+    const socket = this.#socket;
+    socket.off('data', this.#onData);
+    socket.off('end', this.#onEnd);
+    socket.off('close', this.#onClose);
+    socket.off('timeout', this.#onTimeout);
+    socket.off('error', this.#onError);
+    socket.off('drain', this.#onDrain);
+    socket.setTimeout(0);
+    socket.uncork();
+    this.#fallback(bytes);
+  }
+
+  #write({ status, headers, body }: BufferedResponse): void {
+    const socket = this.#socket;
+    if (socket.destroyed) return;
+    const isLast = this.#isLastResponse();
+    const bodyBytes = Buffer.byteLength(body);
+    const hasContentLength = bodyBytes <= unchunkedBytesMax;
+    const text = hasContentLength
+      ? this.#formatHead(status, headers, isLast, bodyBytes) + body
+      : `${this.#formatHead(status, headers, isLast)}${bodyBytes.toString(16)}\r\n${body}\r\n0\r\n\r\n`;
+    this.#afterWrite(socket.write(text, bodyBytes === body.length ? 'latin1' : 'utf8'), isLast);
+  }
+
+  /** Without `bodyBytes`, the response uses chunked encoding. */
+  #formatHead(
+    status: number,
+    headers: readonly string[],
+    isLast: boolean,
+    bodyBytes?: number,
+  ): string {
+    let text = `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\n`;
+    for (let i = 0; i + 1 < headers.length; i += 2) text += `${headers[i]}: ${headers[i + 1]}\r\n`;
+    if (bodyBytes !== undefined) text += `Content-Length: ${bodyBytes}\r\n`;
+    text += `Date: ${this.#fastPath.date()}\r\n`;
+    text += isLast ? 'Connection: close\r\n' : keepAliveHeaders;
+    return text + (bodyBytes === undefined ? 'Transfer-Encoding: chunked\r\n\r\n' : '\r\n');
+  }
+
+  #isLastResponse(): boolean {
+    return this.#hasClientEnded || this.#fastPath.handler?.isDraining === true;
+  }
+
+  /** Continues after a response was written. `isFlushed` is false if the socket applies backpressure. */
+  #afterWrite(isFlushed: boolean, isLast: boolean): void {
+    const socket = this.#socket;
+    if (isLast) {
+      // Ignore any further requests.
+      socket.off('data', this.#onData);
+      socket.destroySoon();
+    }
+    if (isFlushed) {
+      this.#onDrain();
+    } else {
+      socket.pause();
+      this.#fastPath.options.onBusy(socket);
+    }
+  }
+}
+
+/** The headers that Node's server sends, with the keep-alive timeout from listeners.ts. */
+const keepAliveHeaders = 'Connection: keep-alive\r\nKeep-Alive: timeout=300\r\n';

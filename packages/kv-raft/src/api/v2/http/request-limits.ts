@@ -1,0 +1,57 @@
+// Enforces the optional request limits (-limit-*), which an operator can set below etcd's. The
+// default, 0, means no limit.
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Backend } from '../../../member/common/backend.js';
+import { sendApiError, sendMessage } from './responses.js';
+import type { ApiError } from './responses.js';
+import type { RequestLimits } from '../../../config/limits.js';
+
+export function exceedsLimit(value: number, limit: number): boolean {
+  return limit > 0 && value > limit;
+}
+
+/** Sends an error response and returns true if the URL is too long or there are too many headers. */
+export function rejectOversizedHead(
+  limits: RequestLimits,
+  backend: Backend,
+  request: IncomingMessage,
+  response: ServerResponse,
+): boolean {
+  const { url = '', rawHeaders, method } = request;
+  let error: ApiError | undefined;
+  if (exceedsLimit(url.length, limits.urlBytes)) {
+    error = tooLarge(414, `the URL is longer than ${limits.urlBytes} bytes`);
+  } else if (exceedsLimit(rawHeaders.length / 2, limits.headers)) {
+    error = tooLarge(431, `there are more than ${limits.headers} headers`);
+  }
+  if (error === undefined) return false;
+  // Close the connection rather than wait for the body.
+  response.shouldKeepAlive = false;
+  if (url.startsWith('/v2/keys')) sendApiError(response, backend, error, method === 'HEAD');
+  else sendMessage(response, undefined, error.status ?? 400, error.cause);
+  return true;
+}
+
+/** Returns undefined if the key and value are within the limits. `key` starts with a slash or is empty. */
+export function checkKeyLimits(
+  limits: RequestLimits,
+  key: string,
+  value: string,
+): ApiError | undefined {
+  const { keyBytes, keyDepth, valueBytes } = limits;
+  if (keyBytes > 0 && Buffer.byteLength(key) > keyBytes) {
+    return tooLarge(414, `the key is longer than ${keyBytes} bytes`);
+  }
+  if (keyDepth > 0 && key.split('/').length - 1 > keyDepth) {
+    return tooLarge(414, `the key has more than ${keyDepth} segments`);
+  }
+  if (valueBytes > 0 && Buffer.byteLength(value) > valueBytes) {
+    return tooLarge(413, `the value is larger than ${valueBytes} bytes`);
+  }
+  return undefined;
+}
+
+/** Uses code 209, "Invalid field", which is etcd's error for an unacceptable parameter. */
+export function tooLarge(status: 413 | 414 | 431, cause: string): ApiError {
+  return { code: 209, cause, index: 0, status };
+}

@@ -1,0 +1,41 @@
+// The interface between the v3 API and the rest of a member: a handler for HTTP/2 connections, and
+// some HTTP/1.1 routes.
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Http2Handler } from '@corral/kit';
+import type { RootGate } from '../../../auth/gate.js';
+
+export interface V3Service {
+  readonly routes: V3Routes;
+  /** Takes over an HTTP/2 connection. */
+  readonly take: Http2Handler;
+  /** Called when the member starts serving clients. */
+  start?(): void;
+  /** Tells clients to reconnect to another member. Open calls continue. */
+  retire(): void;
+  /** Rejects new calls, and ends those that wait for events. */
+  drain(): void;
+  /** The number of unfinished calls plus open gRPC connections. */
+  readonly pending: number;
+}
+
+export type HealthResult = { readonly isHealthy: boolean; readonly body: string };
+
+export type V3Routes = {
+  /** Handles /v3/ and /v3beta/. If undefined, those paths return 404. */
+  readonly gateway:
+    | ((request: IncomingMessage, response: ServerResponse, path: string) => Promise<void>)
+    | undefined;
+  /**
+   * Rejects a gateway request during shutdown, in the gateway's error format and without executing
+   * it. Returns false for other paths.
+   */
+  readonly turnAway: (response: ServerResponse, path: string) => boolean;
+  /** Returns undefined if the path is not a health check. */
+  readonly health: (path: string, query: string) => Promise<HealthResult> | undefined;
+  /** Checks for the v3 root user, on routes outside the v3 API. */
+  readonly root: RootGate;
+  /** The active alarms. Member IDs are in hex. */
+  readonly alarms: () => readonly { readonly memberId: string; readonly alarm: string }[];
+  /** Additional lines for /metrics. */
+  readonly metrics: () => readonly string[];
+};

@@ -1,0 +1,330 @@
+// Handles /v2/keys. Each request becomes a Raft proposal, a read of the store, or a watch.
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Clock } from '@corral/kit';
+import { readBody } from '@corral/server-kit';
+import type { Command, Event } from '@corral/store';
+import type { Gate } from '../../../auth/gate.js';
+import type { KeyAccess } from '../../../auth/permissions.js';
+import { keysPrefix } from '../../../member/common/backend.js';
+import type { Backend } from '../../../member/common/backend.js';
+import type { SuspiciousRequests, KeyRequest } from './suspicious-requests.js';
+import { parseForm } from '../encoding/form.js';
+import type { LargeResponse, LargeResponses } from './large-responses.js';
+import { parseKeyParams } from './keys-params.js';
+import type { KeyMethod, KeyParams } from './keys-params.js';
+import { parseMediaType } from '../encoding/media-type.js';
+import type { MediaTypeResult } from '../encoding/media-type.js';
+import { ListingRenderer, renderEvent } from '../encoding/render.js';
+import {
+  apiErrorResponse,
+  failureError,
+  fromStoreError,
+  send,
+  sendMethodNotAllowed,
+  stateHeaders,
+} from '../http/responses.js';
+import type { BufferedResponse, ApiError } from '../http/responses.js';
+import { checkKeyLimits, tooLarge } from '../http/request-limits.js';
+import type { RequestLimits } from '../../../config/limits.js';
+import { identifySender } from '../http/sender.js';
+import { ResponseReader, markAsWatch } from '../http/watch-reader.js';
+import type { WatchReader } from '../http/watch-reader.js';
+import type { Watches } from './watches.js';
+
+export type KeysOptions = {
+  readonly backend: Backend;
+  readonly clock: Clock;
+  readonly watches: Watches;
+  readonly largeResponses: LargeResponses;
+  readonly gate: Gate;
+  readonly limits: RequestLimits;
+  readonly suspiciousRequests: SuspiciousRequests;
+};
+
+const formType = 'application/x-www-form-urlencoded';
+const noForm: ReadonlyMap<string, string> = new Map();
+/** Go's size limit for forms, which is also the only built-in limit on a value. */
+const formBytesMax = 10 * 1024 * 1024;
+const noBody = Buffer.alloc(0);
+/** Listings of up to this many characters are rendered in one go. Longer ones are streamed. */
+const unstreamedLengthMax = 64 * 1024;
+
+/** `path` is decoded and canonical: "/v2/keys" or "/v2/keys/…". */
+export async function handleKeys(
+  options: KeysOptions,
+  request: IncomingMessage,
+  response: ServerResponse,
+  path: string,
+  query: string,
+): Promise<void> {
+  const { method } = request;
+  if (!isKeyMethod(method)) {
+    sendMethodNotAllowed(response, 'HEAD,GET,PUT,POST,DELETE');
+    return;
+  }
+  const hasForm = method === 'PUT' || method === 'POST';
+  const body = hasForm ? await readBody(request, formBytesLimit(options.limits)) : noBody;
+  const result = await executeKeysRequest(options, request, { method, path, query, body });
+  if (response.destroyed) {
+    if ('largeResponse' in result) result.largeResponse.abort();
+    return;
+  }
+  const isHead = method === 'HEAD';
+  if ('largeResponse' in result && isHead) {
+    result.largeResponse.abort();
+    response.writeHead(200, result.headers).end();
+    return;
+  }
+  if ('watch' in result) markAsWatch(response);
+  const completeResponse = startStreaming(
+    options,
+    result,
+    () => new ResponseReader(request, response),
+  );
+  if (completeResponse !== undefined) send(response, completeResponse, isHead);
+}
+
+/** Starts streaming a watch or a large listing. If there is a complete response to send instead, returns it. */
+export function startStreaming(
+  { watches }: KeysOptions,
+  result: KeysResult,
+  createReader: () => WatchReader,
+): BufferedResponse | undefined {
+  if ('watch' in result) return watches.open(createReader(), result.key, result.watch);
+  if (!('largeResponse' in result)) return result;
+  result.largeResponse.start(createReader(), result.headers);
+  return undefined;
+}
+
+/** A request for a watch, whose events are streamed. */
+type WatchRequest = { readonly watch: KeyParams; readonly key: string };
+/** A listing that is too large to render in one go. */
+type LargeListing = { readonly headers: string[]; readonly largeResponse: LargeResponse };
+export type KeysResult = BufferedResponse | WatchRequest | LargeListing;
+
+/**
+ * Executes a fully received request, synchronously if possible. `body` is undefined if it exceeds
+ * the size limit.
+ */
+export function executeKeysRequest(
+  options: KeysOptions,
+  request: KeyRequest,
+  parsedRequest: {
+    readonly method: KeyMethod;
+    readonly path: string;
+    readonly query: string;
+    readonly body: Buffer | undefined;
+  },
+): KeysResult | Promise<KeysResult> {
+  const { backend, limits, suspiciousRequests, gate } = options;
+  const { method, path, query, body } = parsedRequest;
+  let form = noForm;
+  if (method === 'PUT' || method === 'POST') {
+    const parsedForm = readForm(request, body, limits);
+    if (!parsedForm.ok) return apiErrorResponse(backend, parsedForm.error);
+    const rejection = parsedForm.isIgnored
+      ? suspiciousRequests.reportIgnoredBody(request)
+      : undefined;
+    if (rejection !== undefined) return apiErrorResponse(backend, rejection);
+    form = parsedForm.values;
+  }
+  const parsedQuery = parseForm(query);
+  if (!parsedQuery.ok) {
+    return apiErrorResponse(backend, { code: 210, cause: parsedQuery.message, index: 0 });
+  }
+  const parsedParams = parseKeyParams(method, parsedQuery.values, form);
+  if (!parsedParams.ok) return apiErrorResponse(backend, parsedParams.error);
+  const { params } = parsedParams;
+  const key = keysPrefix + path.slice('/v2/keys'.length).replace(/\/+$/, '');
+  const rejection =
+    suspiciousRequests.checkParamNames(request, parsedQuery.values.keys()) ??
+    suspiciousRequests.checkParamNames(request, form.keys()) ??
+    checkKeyLimits(limits, key.slice(keysPrefix.length), params.value);
+  if (rejection !== undefined) return apiErrorResponse(backend, rejection);
+  const execute = (): KeysResult | Promise<KeysResult> =>
+    method === 'GET' || method === 'HEAD'
+      ? executeRead(options, method, key, params)
+      : executeWrite(options, toCommand(method, key, params, options.clock), params);
+  if (!gate.enabled) return execute();
+  return checkAccess(options, request, { method, key, recursive: params.recursive }).then(
+    (denial) => denial ?? execute(),
+  );
+}
+
+/** Returns an error response, or undefined if the sender has access. */
+async function checkAccess(
+  { backend, gate }: KeysOptions,
+  request: KeyRequest,
+  { method, key, recursive }: KeyAccess,
+): Promise<BufferedResponse | undefined> {
+  const decision = await gate.mayAccess(
+    request.headers.authorization,
+    { method, key: key === keysPrefix ? '/' : key.slice(keysPrefix.length), recursive },
+    identifySender(request),
+  );
+  if (decision === 'allowed') return undefined;
+  if (decision === 'busy') {
+    return apiErrorResponse(backend, failureError('E_RAFT_TOO_MANY_REQUESTS'), 503);
+  }
+  return apiErrorResponse(backend, { code: 110, cause: 'Insufficient credentials', index: 0 });
+}
+
+function executeRead(
+  options: KeysOptions,
+  method: 'GET' | 'HEAD',
+  key: string,
+  params: KeyParams,
+): KeysResult | Promise<KeysResult> {
+  const { backend } = options;
+  if (params.quorum && method === 'GET') {
+    return backend.readBarrier().then((barrier) => {
+      if (!barrier.ok) return apiErrorResponse(backend, failureError(barrier.failure));
+      return readNode(options, key, params);
+    });
+  }
+  return params.wait ? { watch: params, key } : readNode(options, key, params);
+}
+
+function readNode(
+  { backend, clock, limits, largeResponses }: KeysOptions,
+  key: string,
+  { recursive, sorted }: KeyParams,
+): BufferedResponse | LargeListing {
+  const result = backend.store.list(key, { recursive, sorted });
+  if (!result.ok) return apiErrorResponse(backend, fromStoreError(result.error));
+  const now = clock.wallTime();
+  if ('file' in result) {
+    const body = renderEvent({ action: 'get', node: result.file, prevNode: undefined }, now);
+    return { status: 200, headers: stateHeaders(backend, backend.store.index), body };
+  }
+  const { listing } = result;
+  if (limits.nodes > 0 && listing.hasMoreThan(limits.nodes)) {
+    const cause = `the listing has more than ${limits.nodes} nodes; request a smaller directory`;
+    return apiErrorResponse(backend, tooLarge(413, cause));
+  }
+  const text = new ListingRenderer(listing, now);
+  const body = text.next(unstreamedLengthMax);
+  const headers = stateHeaders(backend, backend.store.index);
+  if (text.isDone) return { status: 200, headers, body };
+  const largeResponse = largeResponses.open(listing, text, body);
+  if (largeResponse !== undefined) return { headers, largeResponse };
+  return apiErrorResponse(backend, failureError('E_RAFT_TOO_MANY_REQUESTS'), 503);
+}
+
+async function executeWrite(
+  { backend, clock }: KeysOptions,
+  command: Command,
+  params: KeyParams,
+): Promise<BufferedResponse> {
+  const outcome = await backend.write(command);
+  if (!outcome.ok) {
+    const error =
+      'failure' in outcome ? failureError(outcome.failure) : fromStoreError(outcome.error);
+    return apiErrorResponse(backend, { ...error, cause: withExactPrevIndex(error.cause, params) });
+  }
+  const { event } = outcome;
+  const omitsNodes = params.noValueOnSuccess && supportsNoValueOnSuccess(event);
+  const body = omitsNodes ? `{"action":"${event.action}"}\n` : renderEvent(event, clock.wallTime());
+  const status = event.created && isCreation(event) ? 201 : 200;
+  return { status, headers: stateHeaders(backend, event.storeIndex), body };
+}
+
+/** Makes a cause such as "[18446744073709551615 != 7]" show the requested index, not the nearest double. */
+function withExactPrevIndex(cause: string, { prevIndexText }: KeyParams): string {
+  if (prevIndexText === undefined) return cause;
+  return cause.replace(/\[[^[\]]+ != (\d+)\]$/, `[${prevIndexText} != $1]`);
+}
+
+/** Chooses the store operation for a request, like `applyRequest` in etcd 2.3's etcdserver/server.go. */
+function toCommand(
+  method: 'PUT' | 'POST' | 'DELETE',
+  path: string,
+  params: KeyParams,
+  clock: Clock,
+): Command {
+  const { prevValue, prevIndex, prevExist, dir, refresh, recursive } = params;
+  const hasCondition = prevValue !== undefined || prevIndex > 0;
+  if (method === 'DELETE') {
+    if (hasCondition) return { kind: 'compareAndDelete', path, prevValue, prevIndex };
+    return { kind: 'delete', path, dir, recursive };
+  }
+  const { value } = params;
+  const expiration = toExpiration(params.ttl, clock);
+  // A new directory has no value. Update and compare-and-swap apply only to files, so they keep the
+  // value.
+  const newNode = { path, value: dir ? '' : value, dir, expiration, refresh };
+  const content = { path, value, dir, expiration, refresh };
+  if (method === 'POST') return { kind: 'create', ...newNode, unique: true };
+  if (prevExist === false) return { kind: 'create', ...newNode, unique: false };
+  if (hasCondition) return { kind: 'compareAndSwap', ...content, prevValue, prevIndex };
+  if (prevExist === true) return { kind: 'update', ...content };
+  return { kind: 'set', ...newNode };
+}
+
+/** The member that receives the request converts the TTL to an absolute time, using its own clock. */
+function toExpiration(ttl: number | undefined, clock: Clock): number | undefined {
+  return ttl === undefined ? undefined : Math.round(clock.wallTime()) + ttl * 1000;
+}
+
+function readForm(
+  request: KeyRequest,
+  body: Buffer | undefined,
+  limits: RequestLimits,
+):
+  | {
+      readonly ok: true;
+      readonly values: ReadonlyMap<string, string>;
+      /** True if the request had a body that is not a form. */
+      readonly isIgnored: boolean;
+    }
+  | { readonly ok: false; readonly error: ApiError } {
+  const type = parseContentType(request.headers['content-type']);
+  if (!type.ok) return formError(type.message);
+  // Like etcd, ignore a body of any other content type, which stores the empty string.
+  if (type.type !== formType) return { ok: true, values: noForm, isIgnored: body?.length !== 0 };
+  if (body === undefined) {
+    const { ok, error } = formError('http: POST too large');
+    return { ok, error: limits.formBytes > 0 ? { ...error, status: 413 } : error };
+  }
+  const parsed = parseForm(body.toString('utf8'));
+  return parsed.ok
+    ? { ok: true, values: parsed.values, isIgnored: false }
+    : formError(parsed.message);
+}
+
+/** The maximum size of a form body. */
+export function formBytesLimit(limits: RequestLimits): number {
+  return limits.formBytes > 0 ? limits.formBytes : formBytesMax;
+}
+
+function formError(cause: string): { readonly ok: false; readonly error: ApiError } {
+  return { ok: false, error: { code: 210, cause, index: 0 } };
+}
+
+/** The type is empty if the header is missing. */
+function parseContentType(header: string | undefined): MediaTypeResult {
+  if (header === undefined || header === '') return { ok: true, type: '' };
+  if (header === formType) return { ok: true, type: formType };
+  return parseMediaType(header);
+}
+
+function supportsNoValueOnSuccess(event: Event): boolean {
+  const { action } = event;
+  return (
+    action === 'set' || action === 'create' || action === 'update' || action === 'compareAndSwap'
+  );
+}
+
+function isCreation(event: Event): boolean {
+  return event.action === 'set' || event.action === 'create';
+}
+
+function isKeyMethod(method: string | undefined): method is KeyMethod {
+  return (
+    method === 'GET' ||
+    method === 'PUT' ||
+    method === 'POST' ||
+    method === 'DELETE' ||
+    method === 'HEAD'
+  );
+}

@@ -1,0 +1,165 @@
+// Streams large listings, rendering them as the client reads. Each event-loop iteration advances
+// one response by a few chunks, and only if its client has consumed the previous ones. This keeps
+// the member responsive and bounds the memory per response.
+import type { Clock } from '@corral/kit';
+import type { Listing } from '@corral/store';
+import type { ListingRenderer } from '../encoding/render.js';
+import type { WatchReader } from '../http/watch-reader.js';
+
+/** V8 allocates longer strings in its large object space, which is several times more expensive. */
+const chunkLength = 120 * 1024;
+/** Rendering this many chunks takes about a millisecond. */
+const chunksPerIteration = 2;
+/**
+ * Limit on a member's concurrent large responses. Each holds the child lists of the directories
+ * that it is traversing.
+ */
+const responsesMax = 64;
+/** At the limit, a response whose client has read nothing for this long is aborted to make room for a new one. */
+const stalledMs = 10_000;
+
+export type LargeResponsesOptions = {
+  readonly clock: Clock;
+  /** Runs a function after pending I/O has been processed. Default: `setImmediate`. */
+  readonly defer?: ((run: () => void) => void) | undefined;
+};
+
+export class LargeResponses {
+  readonly #clock: Clock;
+  readonly #defer: (run: () => void) => void;
+  readonly #open = new Set<LargeResponse>();
+  /** Responses whose clients can take more data, in round-robin order. */
+  readonly #ready = new Set<LargeResponse>();
+  #isScheduled = false;
+
+  constructor({ clock, defer = setImmediate }: LargeResponsesOptions) {
+    this.#clock = clock;
+    this.#defer = defer;
+  }
+
+  get size(): number {
+    return this.#open.size;
+  }
+
+  /**
+   * Pins the listing at its current state, so that the text after `firstChunk` can be streamed.
+   * Returns undefined if too many responses are open.
+   */
+  open(listing: Listing, text: ListingRenderer, firstChunk: string): LargeResponse | undefined {
+    if (this.#open.size >= responsesMax) this.#evictStalled();
+    if (this.#open.size >= responsesMax) return undefined;
+    const response = new LargeResponse(listing, text, firstChunk, (isWritable) => {
+      response.blockedSince = isWritable ? undefined : this.#clock.now();
+      if (isWritable) this.#ready.add(response);
+      if (response.isDone) this.#remove(response);
+      else if (isWritable) this.#schedule();
+    });
+    this.#open.add(response);
+    return response;
+  }
+
+  #evictStalled(): void {
+    let slowest: LargeResponse | undefined;
+    for (const response of this.#open) {
+      const { blockedSince = Infinity } = response;
+      if (blockedSince < (slowest?.blockedSince ?? Infinity)) slowest = response;
+    }
+    const oldestBlockedSince = slowest?.blockedSince ?? Infinity;
+    if (this.#clock.now() - oldestBlockedSince > stalledMs) slowest?.abort();
+  }
+
+  #remove(response: LargeResponse): void {
+    this.#open.delete(response);
+    this.#ready.delete(response);
+  }
+
+  #schedule(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    this.#defer(() => {
+      this.#isScheduled = false;
+      const [response] = this.#ready;
+      if (response === undefined) return;
+      this.#ready.delete(response);
+      response.writeNextChunks();
+      if (this.#ready.size > 0) this.#schedule();
+    });
+  }
+}
+
+/** A streamed listing. Its owner must call either `start` or `abort`. */
+export class LargeResponse {
+  isDone = false;
+  /** The time since which the client has read nothing. */
+  blockedSince: number | undefined;
+  readonly #listing: Listing;
+  readonly #text: ListingRenderer;
+  readonly #firstChunk: string;
+  readonly #onChange: (isWritable: boolean) => void;
+  #reader: WatchReader | undefined;
+
+  constructor(
+    listing: Listing,
+    text: ListingRenderer,
+    firstChunk: string,
+    onChange: (isWritable: boolean) => void,
+  ) {
+    this.#listing = listing;
+    this.#text = text;
+    this.#firstChunk = firstChunk;
+    this.#onChange = onChange;
+    listing.hold(this.abort);
+  }
+
+  start(reader: WatchReader, headers: string[]): void {
+    this.#reader = reader;
+    if (reader.stream.destroyed) {
+      this.abort();
+      return;
+    }
+    reader.stream.on('drain', this.#onDrain);
+    reader.stream.on('close', this.abort);
+    reader.begin(headers);
+    reader.write(Buffer.from(this.#firstChunk));
+    this.#reportWritability();
+  }
+
+  writeNextChunks(): void {
+    for (let remaining = chunksPerIteration; remaining > 0; remaining -= 1) {
+      const chunk = this.#text.next(chunkLength);
+      if (this.#text.isDone) {
+        const reader = this.#reader;
+        this.#finish();
+        reader?.end(Buffer.from(chunk));
+        return;
+      }
+      if (chunk !== '') this.#reader?.write(Buffer.from(chunk));
+    }
+    this.#reportWritability();
+  }
+
+  /** Abandons the response, because the client has gone or the response was evicted. */
+  readonly abort = (): void => {
+    if (this.isDone) return;
+    const reader = this.#reader;
+    this.#finish();
+    reader?.destroy();
+  };
+
+  /** Under backpressure, the 'drain' event resumes the response later. */
+  #reportWritability(): void {
+    this.#onChange(this.#reader?.stream.writableNeedDrain === false);
+  }
+
+  readonly #onDrain = (): void => {
+    this.#onChange(true);
+  };
+
+  #finish(): void {
+    this.isDone = true;
+    this.#listing.end();
+    this.#reader?.stream.off('drain', this.#onDrain);
+    this.#reader?.stream.off('close', this.abort);
+    this.#onChange(false);
+  }
+}

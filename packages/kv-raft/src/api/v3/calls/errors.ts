@@ -1,0 +1,50 @@
+// Creates the gRPC errors of the v3 API, with etcd's code and message for each failure.
+import { failures } from '@corral/etcd3';
+import { GrpcError, grpcStatus } from '@corral/grpc';
+import type { RequestFailure } from '../../../member/common/backend.js';
+
+export type FailureName = keyof typeof failures;
+
+export function etcdError(failureName: FailureName): GrpcError {
+  const { code, message } = failures[failureName];
+  return new GrpcError(code, message);
+}
+
+/** Throws the error that a check returned, if there is one. */
+export function throwIfRejected(failureName: FailureName | undefined): void {
+  if (failureName !== undefined) throw etcdError(failureName);
+}
+
+/** Formats an error like grpc-go, because watch clients compare this string. */
+export function formatGoError({ code, message }: GrpcError): string {
+  return `rpc error: code = ${goCodeNames.get(code) ?? 'Unknown'} desc = ${message}`;
+}
+
+/** Only the codes with which a watch can be rejected. */
+const goCodeNames: ReadonlyMap<number, string> = new Map([
+  [grpcStatus.invalidArgument, 'InvalidArgument'],
+  [grpcStatus.permissionDenied, 'PermissionDenied'],
+  [grpcStatus.unauthenticated, 'Unauthenticated'],
+]);
+
+/** Converts a Raft request failure to the error that the client sees. */
+export function raftError(failure: RequestFailure, detail?: string): GrpcError {
+  const error = etcdError(failureNamesByRaftCode[failure]);
+  return detail === undefined ? error : new GrpcError(error.code, `${error.message}: ${detail}`);
+}
+
+const failureNamesByRaftCode: Readonly<Record<RequestFailure, FailureName>> = {
+  E_RAFT_TIMEOUT: 'timedOut',
+  E_RAFT_TIMEOUT_LEADER_FAILED: 'timedOutLeaderFailed',
+  E_RAFT_TIMEOUT_CONNECTION_LOST: 'timedOutConnectionLost',
+  E_RAFT_NO_LEADER: 'timedOut',
+  E_RAFT_NEVER_SENT: 'deadlineExceeded',
+  E_RAFT_DROPPED: 'proposalDropped',
+  E_RAFT_LEADER_CHANGED: 'leaderChanged',
+  E_RAFT_STOPPED: 'serverStopped',
+  E_RAFT_REMOVED: 'serverStopped',
+  E_RAFT_CANCELLED: 'requestCanceled',
+  E_RAFT_TOO_MANY_REQUESTS: 'tooManyRequests',
+  E_DISK_FULL: 'noSpace',
+  E_V3_MEMBERS: 'notCapable',
+};

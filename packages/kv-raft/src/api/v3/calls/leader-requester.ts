@@ -1,0 +1,117 @@
+// Sends lease requests to the leader the way etcd does (3.5, `LeaseRenew` in
+// etcdserver/v3_server.go). A request is retried if the leader exits or steps down, or if the
+// connection to it is lost and restored. A request to an unresponsive leader waits until it times
+// out.
+import { setMaxListeners } from 'node:events';
+import type { Clock } from '@corral/kit';
+import type { Backend, RequestFailure } from '../../../member/common/backend.js';
+import { requestTimeoutMs } from '../../../member/common/limits.js';
+import { etcdError } from './errors.js';
+
+/** The delay before a retry, and the interval between checks on a leader that has not responded yet. */
+const retryIntervalMs = 50;
+
+/** Failures which mean that the leader is unreachable or has stepped down. */
+export const leaderFailures: readonly RequestFailure[] = [
+  'E_RAFT_LEADER_CHANGED',
+  'E_RAFT_TIMEOUT',
+  'E_RAFT_TIMEOUT_LEADER_FAILED',
+  'E_RAFT_TIMEOUT_CONNECTION_LOST',
+  'E_RAFT_NEVER_SENT',
+  'E_RAFT_DROPPED',
+];
+
+export class LeaderRequester {
+  readonly #backend: Backend;
+  readonly #clock: Clock;
+  readonly #electionMs: number;
+  readonly #shutdown = new AbortController();
+  /** The leader that a request last observed, and when it was first observed. */
+  #observedLeader: { readonly leader: string | undefined; readonly since: number };
+
+  constructor(backend: Backend, clock: Clock, electionMs: number) {
+    this.#backend = backend;
+    this.#clock = clock;
+    this.#electionMs = electionMs;
+    this.#observedLeader = { leader: undefined, since: clock.now() };
+    setMaxListeners(0, this.#shutdown.signal);
+  }
+
+  /** Calls `send` until it succeeds or times out. `send` returns undefined if it failed because of the leader. */
+  async request<Response>(send: () => Promise<Response | undefined>): Promise<Response> {
+    const deadline = this.#clock.now() + requestTimeoutMs(this.#electionMs);
+    while (this.#clock.now() < deadline) {
+      const leader = await this.#waitForLeader(deadline);
+      const response = await this.#tryLeader(leader, send, deadline);
+      if (response !== undefined) return response;
+      await this.#sleep(retryIntervalMs);
+    }
+    throw etcdError('timedOut');
+  }
+
+  close(): void {
+    this.#shutdown.abort();
+  }
+
+  /** While there is no leader, checks once per election timeout. */
+  async #waitForLeader(deadline: number): Promise<string> {
+    for (;;) {
+      const { leaderId } = this.#backend.raft;
+      if (leaderId !== undefined) return leaderId;
+      const remainingMs = deadline - this.#clock.now();
+      await this.#sleep(Math.min(this.#electionMs, remainingMs));
+      if (remainingMs <= this.#electionMs) throw etcdError('noLeader');
+    }
+  }
+
+  /** Resolves to undefined if the request should be retried or the deadline has passed. */
+  #tryLeader<Response>(
+    leader: string,
+    send: () => Promise<Response | undefined>,
+    deadline: number,
+  ): Promise<Response | undefined> {
+    if (this.#isLost(leader)) return Promise.resolve(undefined);
+    const link = this.#backend.linkTo(leader);
+    return new Promise((resolve) => {
+      const timer = this.#clock.every(retryIntervalMs, () => check(), { background: true });
+      const settle = (response?: Promise<Response | undefined>): void => {
+        timer.cancel();
+        resolve(response);
+      };
+      const check = (): void => {
+        const currentLink = this.#backend.linkTo(leader);
+        // A request in flight is lost with its connection.
+        const hasReconnected = typeof currentLink === 'number' && currentLink !== link;
+        if (hasReconnected || this.#isLost(leader) || this.#clock.now() >= deadline) settle();
+      };
+      const response = send();
+      response.then(
+        (value) => value !== undefined && settle(response),
+        () => settle(response),
+      );
+    });
+  }
+
+  /**
+   * True if the leader's process has exited, or if it is reachable and no longer the leader. An
+   * unresponsive leader does not count as lost.
+   */
+  #isLost(leader: string): boolean {
+    const backend = this.#backend;
+    const { leaderId } = backend.raft;
+    const now = this.#clock.now();
+    if (leaderId !== this.#observedLeader.leader)
+      this.#observedLeader = { leader: leaderId, since: now };
+    if (leader === backend.memberId) return leaderId !== leader;
+    const link = backend.linkTo(leader);
+    if (typeof link !== 'number') return link === 'ended';
+    // The connection to a paused member still appears to be up for one election timeout.
+    return leaderId !== leader && now - this.#observedLeader.since > this.#electionMs;
+  }
+
+  async #sleep(ms: number): Promise<void> {
+    await this.#clock.sleep(ms, { signal: this.#shutdown.signal }).catch(() => {
+      throw etcdError('serverStopped');
+    });
+  }
+}

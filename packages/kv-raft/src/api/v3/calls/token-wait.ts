@@ -1,0 +1,54 @@
+// Delays calls until their auth token, issued by another member, has been replicated to this one.
+import type { Caller } from './callers.js';
+import type { StreamClient, OpenStream } from './calls.js';
+import { etcdError } from './errors.js';
+
+/** `call` receives a copy of `bytes`, because the original is only valid during the request. */
+export function callAfterToken<Response>(
+  tokenArrival: Promise<void>,
+  call: (bytes: Uint8Array) => Response | Promise<Response>,
+  bytes: Uint8Array,
+  caller: Caller,
+): Promise<Response> {
+  const bytesCopy = Buffer.from(bytes);
+  let isCanceled = false;
+  caller.onCancel = () => (isCanceled = true);
+  return tokenArrival.then(() => {
+    if (isCanceled) throw etcdError('requestCanceled');
+    return call(bytesCopy);
+  });
+}
+
+/** Requests that arrive in the meantime are queued until the stream is open. */
+export function openAfterToken(
+  tokenArrival: Promise<void>,
+  open: () => OpenStream<object>,
+  client: StreamClient<object>,
+): OpenStream<object> {
+  let stream: OpenStream<object> | undefined;
+  const queued: ((stream: OpenStream<object>) => void)[] = [];
+  let isClosed = false;
+  const runOrQueue = (run: (stream: OpenStream<object>) => void): void => {
+    if (stream === undefined) queued.push(run);
+    else run(stream);
+  };
+  tokenArrival
+    .then(() => {
+      if (isClosed) return;
+      stream = open();
+      for (const run of queued) run(stream);
+    })
+    .catch((error: unknown) => {
+      client.fail(error);
+      stream?.onClose?.();
+    });
+  return {
+    receive: (request) => runOrQueue((opened) => opened.receive(request)),
+    resume: () => stream?.resume?.(),
+    onHalfClose: () => runOrQueue((opened) => opened.onHalfClose?.()),
+    onClose() {
+      isClosed = true;
+      stream?.onClose?.();
+    },
+  };
+}

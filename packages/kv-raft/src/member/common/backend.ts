@@ -1,0 +1,182 @@
+// The interface between the HTTP handlers and the server. Handlers deal with HTTP and JSON, and the
+// backend with Raft, the log and membership. Times are in milliseconds.
+import type { Command, CommandResult, Store } from '@corral/store';
+import type { AuthState } from '../../auth/auth-state.js';
+import type { Failover } from '../../config/failover.js';
+import type { V3Command } from '../../disk/request-codec.js';
+
+/** The store prefix of user keys. etcd's cluster data is under "/0", and auth data under "/2". */
+export const keysPrefix = '/1';
+export const clusterPrefix = '/0';
+
+export type Member = {
+  /** Hexadecimal, without leading zeros. */
+  readonly id: string;
+  /** Empty until the member has started. */
+  readonly name: string;
+  /** Sorted. */
+  readonly peerUrls: readonly string[];
+  readonly clientUrls: readonly string[];
+  /** True for a member that receives the log but does not vote. */
+  readonly isLearner?: boolean;
+};
+
+/** Why a request got no result from the store. `E_RAFT_*` failures map to error code 300. */
+export type RequestFailure =
+  | 'E_RAFT_TIMEOUT'
+  | 'E_RAFT_TIMEOUT_LEADER_FAILED'
+  | 'E_RAFT_TIMEOUT_CONNECTION_LOST'
+  | 'E_RAFT_NO_LEADER'
+  /** The request timed out before there was a leader to send it to. */
+  | 'E_RAFT_NEVER_SENT'
+  /** This member is the leader, and is transferring leadership. */
+  | 'E_RAFT_DROPPED'
+  /** The leader changed while a read was in flight. */
+  | 'E_RAFT_LEADER_CHANGED'
+  | 'E_RAFT_STOPPED'
+  /** This member was removed from the cluster, and the request will never be applied. */
+  | 'E_RAFT_REMOVED'
+  | 'E_RAFT_CANCELLED'
+  | 'E_RAFT_TOO_MANY_REQUESTS'
+  | 'E_DISK_FULL'
+  /** The request is a v3 command, and some members do not support the v3 API. */
+  | 'E_V3_MEMBERS';
+
+export type ProposalOutcome =
+  /** `answer` is the result from the state machine that applied the request. */
+  | { readonly ok: true; readonly answer: unknown }
+  | {
+      readonly ok: false;
+      readonly failure: RequestFailure;
+      /** Details of the failure: the members that lack v3 support. */
+      readonly message?: string | undefined;
+    };
+
+export type WriteOutcome = CommandResult | { readonly ok: false; readonly failure: RequestFailure };
+
+/** Why a membership change was rejected. */
+export type MemberRejection =
+  | { readonly kind: 'id-exists' }
+  | { readonly kind: 'peer-url-exists' }
+  | { readonly kind: 'not-found' }
+  | { readonly kind: 'removed' }
+  /** The change failed the strict reconfig check, or would lose quorum. `reason` has the details. */
+  | { readonly kind: 'unsafe'; readonly reason: string }
+  /** The strict reconfig check found too few connected members. `reason` has the numbers. */
+  | { readonly kind: 'unhealthy'; readonly reason: string }
+  | { readonly kind: 'learner'; readonly problem: LearnerProblem }
+  | {
+      readonly kind: 'failed';
+      readonly failure: RequestFailure;
+      /** Details of the failure. */
+      readonly message?: string;
+    };
+
+export type LearnerProblem =
+  /** The learner limit (one by default) has been reached. */
+  | 'too-many'
+  /** The member to promote is already a voter. */
+  | 'votes-already'
+  /** The learner has not started, or lags too far behind the leader's log. */
+  | 'not-ready';
+
+export type MemberOutcome =
+  | { readonly ok: true; readonly member: Member }
+  | { readonly ok: false; readonly refusal: MemberRejection };
+
+export type RaftView = {
+  readonly term: number;
+  readonly appliedIndex: number;
+  readonly commitIndex: number;
+  readonly leaderId: string | undefined;
+  /** How long there has been no leader, or 0 if there is one. */
+  readonly leaderlessMs: number;
+  readonly role: 'leader' | 'follower' | 'candidate';
+};
+
+export type FollowerStats = {
+  readonly id: string;
+  readonly latency: {
+    readonly current: number;
+    readonly average: number;
+    readonly standardDeviation: number;
+    readonly minimum: number;
+    readonly maximum: number;
+  };
+  readonly counts: { readonly fail: number; readonly success: number };
+};
+
+export type SelfStats = {
+  readonly name: string;
+  readonly id: string;
+  readonly startTime: number;
+  readonly leaderSince: number | undefined;
+  readonly recvAppendRequestCnt: number;
+  readonly sendAppendRequestCnt: number;
+  readonly recvPkgRate: number;
+  readonly recvBandwidthRate: number;
+  readonly sendPkgRate: number;
+  readonly sendBandwidthRate: number;
+};
+
+export interface Backend {
+  readonly clusterId: string;
+  readonly memberId: string;
+  /** Read-only access for local GETs and watches. Never call `apply` on it. */
+  readonly store: Store;
+  /** This member's view of the users and roles. */
+  readonly auth: AuthState;
+  readonly failover: Failover;
+  readonly versions: { readonly server: string; readonly cluster: string | undefined };
+  readonly raft: RaftView;
+  /** Whether this member receives the log without voting. */
+  readonly isLearner: boolean;
+  /**
+   * Whether the log found at startup has been applied. If no leader confirms the rest of that log
+   * within an election timeout, the part known to be committed is enough.
+   */
+  readonly caughtUp: boolean;
+  /** Whether this process has seen its name and client URLs in the cluster state. */
+  readonly isPublished: boolean;
+  /** Proposes a command. Resolves once it is applied on this member, or with a failure after the timeout. */
+  write(command: Command): Promise<WriteOutcome>;
+  /**
+   * Like `write`, for a v3 command. Resolves with the result of the v3 state machine. The command
+   * is applied only once, even if it is proposed several times.
+   */
+  writeV3(command: V3Command): Promise<ProposalOutcome>;
+  /** Resolves when this member has applied everything that was acknowledged before the call. */
+  readBarrier(): Promise<
+    { readonly ok: true } | { readonly ok: false; readonly failure: RequestFailure }
+  >;
+  /** Like `readBarrier`, for the v3 API, whose reads fail differently in etcd. */
+  readBarrierV3(): ReturnType<Backend['readBarrier']>;
+  /** Returns the members, sorted by numeric ID. */
+  members(): readonly Member[];
+  leader(): Member | undefined;
+  addMember(peerUrls: readonly string[]): Promise<MemberOutcome>;
+  /** Adds a member that receives the log but does not vote. */
+  addLearner(peerUrls: readonly string[]): Promise<MemberOutcome>;
+  /** Promotes a learner to a voter. */
+  promoteMember(id: string): Promise<MemberOutcome>;
+  removeMember(id: string): Promise<MemberOutcome>;
+  updateMember(id: string, peerUrls: readonly string[]): Promise<MemberOutcome>;
+  isRemoved(id: string): boolean;
+  /**
+   * Returns the time at which a peer connected. For a disconnected peer, returns `ended` if its
+   * process has exited, and `silent` if the cause is unknown.
+   */
+  linkTo(id: string): number | 'silent' | 'ended';
+  /**
+   * Transfers leadership to a member. Resolves to false if this member is not the leader, or if the
+   * target was not ready in time.
+   */
+  moveLeader(id: string): Promise<boolean>;
+  selfStats(): SelfStats;
+  followerStats(): readonly FollowerStats[];
+  /** Counters and gauges for /debug/vars and /metrics, by metric name. */
+  counters(): ReadonlyMap<string, number>;
+  /** etcd's "raft.status" variable, for /debug/vars. */
+  raftStatus(): Readonly<Record<string, unknown>>;
+  setLogLevel(level: 'debug' | 'info' | 'warn' | 'error'): void;
+}

@@ -1,0 +1,109 @@
+// Decides when the log may contain entries that older versions do not support: v3 commands and
+// learners. A member that receives an unsupported entry stops permanently. Each member publishes
+// its entry level, and reports it again on every connection, because it may have been restarted
+// with another version. The first such entry is irreversible: older members are rejected from then
+// on.
+import type { Logger } from '@corral/kit';
+import type { Entry, NodeId } from '@corral/raft';
+import type { Applier } from '../state/applier.js';
+import type { Member } from '../common/backend.js';
+import { requiredLevelForEntries, entryLevel, v3Requirement } from '../../disk/entry-level.js';
+
+export type FeatureGateOptions = {
+  readonly self: NodeId;
+  /** The highest entry level that this member supports. */
+  readonly level: number;
+  readonly applier: Applier;
+  /** Returns this member's current term. */
+  readonly term: () => number;
+  readonly logger: Logger;
+  /** Called once for each level reached. From then on, members with a lower level must not receive entries. */
+  readonly onLevel: (level: number) => void;
+};
+
+/** Other members recognize a rejected v3 command by the first of these prefixes. */
+const rejectionPrefixes = {
+  [entryLevel.v3]: 'the v3 API begins when all members serve it; not yet: ',
+  [entryLevel.learners]:
+    'learners can be added once all members support them; not yet supported by: ',
+} as const;
+
+type GatedLevel = keyof typeof rejectionPrefixes;
+
+export class FeatureGate {
+  readonly #options: FeatureGateOptions;
+  /** The level that each connected peer reported on its current connection. */
+  readonly #reportedLevels = new Map<NodeId, number>();
+  /** The level that every member must support, given the entries in the log and the applied state. */
+  #requiredLevel: number = entryLevel.v2;
+
+  constructor(options: FeatureGateOptions) {
+    this.#options = options;
+  }
+
+  static isRejection(reason: string): boolean {
+    return reason.startsWith(rejectionPrefixes[entryLevel.v3]);
+  }
+
+  /**
+   * Raises the required level to match `entries` and the applied state. Must be called before the
+   * entries are sent to any peer.
+   */
+  scanEntries(entries: readonly Entry[]): void {
+    if (this.#requiredLevel === entryLevel.learners) return;
+    const level = Math.max(this.#appliedLevel(), requiredLevelForEntries(entries));
+    if (level <= this.#requiredLevel) return;
+    this.#requiredLevel = level;
+    const feature = level === entryLevel.v3 ? 'contains v3 data' : 'has learners';
+    this.#options.logger.info(`the cluster ${feature}: members need ${v3Requirement} from now on`);
+    this.#options.onLevel(level);
+  }
+
+  onPeerUp(node: NodeId, level: number): void {
+    this.#reportedLevels.set(node, level);
+  }
+
+  onPeerDown(node: NodeId): void {
+    this.#reportedLevels.delete(node);
+  }
+
+  /** Returns the reason why a leader may not yet propose an entry of `level`, or undefined if it may. */
+  checkClusterSupport(level: GatedLevel = entryLevel.v3): string | undefined {
+    if (this.#requiredLevel >= level) return undefined;
+    const { members, appliedTerm } = this.#options.applier;
+    // A new leader may not have applied what the members published under the previous leader.
+    const isUpToDate = appliedTerm === this.#options.term();
+    const hasStarted = (id: NodeId): boolean =>
+      this.#reportedLevels.has(id) || members.capabilitiesOf(id) !== undefined;
+    const unsupportedMembers = members
+      .list()
+      .filter(({ id }) => !this.supports(id, level) && (hasStarted(id) || !isUpToDate));
+    return unsupportedMembers.length === 0
+      ? undefined
+      : `${rejectionPrefixes[level]}${unsupportedMembers.map(formatMemberName).join(', ')}`;
+  }
+
+  /** Whether the member is known to support entries of `level`. */
+  supports(id: NodeId, level: GatedLevel = entryLevel.v3): boolean {
+    const { self, level: localLevel, applier } = this.#options;
+    const memberLevel =
+      id === self ? localLevel : (this.#reportedLevels.get(id) ?? applier.members.levelOf(id));
+    return memberLevel >= level;
+  }
+
+  /** Formats the error for a follower's client when the leader `id` does not support the request. */
+  formatRejection(id: NodeId, level: GatedLevel = entryLevel.v3): string {
+    const member = this.#options.applier.members.get(id);
+    return `${rejectionPrefixes[level]}${member === undefined ? id : formatMemberName(member)}`;
+  }
+
+  #appliedLevel(): number {
+    const { hasV3, learners } = this.#options.applier;
+    if (learners.size > 0) return entryLevel.learners;
+    return hasV3 ? entryLevel.v3 : entryLevel.v2;
+  }
+}
+
+function formatMemberName({ id, name }: Member): string {
+  return name === '' ? `${id} (has not started)` : name;
+}

@@ -1,0 +1,319 @@
+// Handles membership changes from request to response. Any member accepts a request if it is
+// connected to a quorum of the resulting cluster. The leader decides whether the change is safe,
+// one change at a time. The requesting member responds to its client once it has applied the
+// change.
+// A new member is only announced at first, and counts toward quorum once it connects. So a member
+// that never starts, for example because of a mistyped address, cannot block the cluster.
+import type { Clock, Logger } from '@corral/kit';
+import type { MembershipChange, NodeId, RaftNode } from '@corral/raft';
+import { entryLevel } from '../../disk/entry-level.js';
+import type { Member, MemberOutcome, MemberRejection, RequestFailure } from '../common/backend.js';
+import {
+  validateChange,
+  checkLearnerReady,
+  checkConnectedQuorum,
+  checkStartedQuorum,
+} from './change-rules.js';
+import type { ChangeKind, LogProgress, RequestedChange } from './change-rules.js';
+import { decodeChangeContext, encodeChangeContext } from '../state/members.js';
+import type { Members } from '../state/members.js';
+import type { MemberMetrics } from '../common/member-metrics.js';
+import type { FeatureGate } from './feature-gate.js';
+
+/** A change as it is sent to the leader. */
+export type ChangeRequest = RequestedChange & {
+  readonly session: number;
+  readonly sequence: number;
+};
+
+type PendingChange = {
+  readonly request: ChangeRequest;
+  readonly startedAt: number;
+  readonly resolve: (outcome: MemberOutcome) => void;
+  sent: boolean;
+  /** Whether a copy was sent to an earlier leader, which may have appended it. */
+  resent: boolean;
+  /** The leader's rejection, held back until this member has applied the change that caused it. */
+  deferredRejection: MemberRejection | undefined;
+};
+
+/** A change that the leader queues until the core can accept it. */
+type QueuedChange = {
+  readonly request: ChangeRequest;
+  readonly reject: (rejection: MemberRejection) => void;
+};
+
+export type MemberChangesOptions = {
+  readonly self: NodeId;
+  readonly core: Pick<RaftNode, 'role' | 'leader' | 'voters' | 'learners' | 'proposeMembership'> &
+    LogProgress;
+  readonly members: Members;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly metrics?: Pick<MemberMetrics, 'promotions'> | undefined;
+  readonly session: number;
+  readonly timeoutMs: number;
+  readonly strict: boolean;
+  /** The maximum number of learners. Defaults to etcd's limit. */
+  readonly learnersMax: number | undefined;
+  /** Knows whether all members support learners. */
+  readonly gate: Pick<FeatureGate, 'checkClusterSupport' | 'supports' | 'formatRejection'>;
+  readonly takeSequence: () => number;
+  readonly schedule: () => void;
+  /** Forwards a change to the leader. Returns false if the leader is not reachable. */
+  readonly sendToLeader: (leader: NodeId, request: ChangeRequest) => boolean;
+  readonly connected: (id: NodeId) => boolean;
+  /** How long a peer has been connected, as etcd would see it. */
+  readonly uptimeMs: (id: NodeId) => number | undefined;
+};
+
+const queuedChangesMax = 64;
+
+/**
+ * The kind of log entry that starts each change. A new voter is first announced with `update`, and
+ * a learner is promoted with `add`.
+ */
+const entryKinds: Readonly<Record<ChangeKind, MembershipChange['kind']>> = {
+  add: 'update',
+  addLearner: 'addLearner',
+  promote: 'add',
+  remove: 'remove',
+  update: 'update',
+};
+
+export class MemberChanges {
+  readonly #options: MemberChangesOptions;
+  readonly #pending = new Map<number, PendingChange>();
+  #queued: QueuedChange[] = [];
+  /** The learner whose promotion this member has proposed as leader. */
+  #promotingId: NodeId | undefined;
+
+  constructor(options: MemberChangesOptions) {
+    this.#options = options;
+  }
+
+  /** Submits a change for a local client. The promise never rejects. */
+  submit(change: RequestedChange): Promise<MemberOutcome> {
+    const { members, session, takeSequence, clock, schedule } = this.#options;
+    const sequence = takeSequence();
+    const request: ChangeRequest = { ...change, session, sequence };
+    // Removal is permanent, so it can be checked locally. The leader validates the rest, because
+    // this member may not have applied a recent change yet.
+    if (members.removed.has(change.id)) {
+      return Promise.resolve({ ok: false, refusal: { kind: 'removed' } });
+    }
+    const rejection = this.#checkHealth(change);
+    if (rejection !== undefined) return Promise.resolve({ ok: false, refusal: rejection });
+    return new Promise((resolve) => {
+      const pending = { request, startedAt: clock.now(), resolve, sent: false, resent: false };
+      this.#pending.set(sequence, { ...pending, deferredRejection: undefined });
+      schedule();
+    });
+  }
+
+  /** Queues a change for this member to propose as leader. */
+  enqueue(request: ChangeRequest, reject: (rejection: MemberRejection) => void): void {
+    if (this.#queued.length >= queuedChangesMax) {
+      reject({ kind: 'failed', failure: 'E_RAFT_TOO_MANY_REQUESTS' });
+      return;
+    }
+    if (this.#queued.some((queued) => sameRequest(queued.request, request))) return;
+    this.#queued.push({ request, reject });
+    this.#options.schedule();
+  }
+
+  /**
+   * Sends pending changes to the leader, and proposes the queued ones. Called once per iteration of
+   * the host loop.
+   */
+  flush(): void {
+    const { core, gate, sendToLeader } = this.#options;
+    const { leader } = core;
+    for (const pending of this.#pending.values()) {
+      if (pending.sent || leader === undefined) continue;
+      const { sequence } = pending.request;
+      const reject = (rejection: MemberRejection): void => this.onRejected(sequence, rejection);
+      if (core.role === 'leader') {
+        pending.sent = true;
+        this.enqueue(pending.request, reject);
+      } else if (isLearnerChange(pending.request) && !gate.supports(leader, entryLevel.learners)) {
+        // An older leader would close the connection on a request that it does not support.
+        reject(unsupportedRejection(gate.formatRejection(leader, entryLevel.learners)));
+      } else {
+        pending.sent = sendToLeader(leader, pending.request);
+      }
+    }
+    if (core.role === 'leader') {
+      this.#proposeQueued();
+      this.#addConnectedVoters();
+    } else {
+      this.#queued = [];
+    }
+  }
+
+  /** Marks all pending changes to be sent again, after the leader changed. */
+  resend(): void {
+    for (const pending of this.#pending.values()) {
+      pending.resent ||= pending.sent;
+      pending.sent = false;
+    }
+    this.#queued = [];
+  }
+
+  /** Handles the leader's rejection of a local client's change. */
+  onRejected(sequence: number, rejection: MemberRejection): void {
+    const pending = this.#pending.get(sequence);
+    if (pending === undefined) return;
+    if (this.#shouldDeferRejection(pending, rejection)) {
+      pending.deferredRejection = rejection;
+      return;
+    }
+    this.#pending.delete(sequence);
+    pending.resolve({ ok: false, refusal: rejection });
+  }
+
+  /** Called when this member has applied a change. */
+  onApplied(change: MembershipChange): void {
+    if (change.kind === 'add' && change.node === this.#promotingId) {
+      this.#promotingId = undefined;
+      this.#options.metrics?.promotions.add();
+    }
+    // The changes queued after this one can be validated now.
+    if (this.#queued.length > 0) this.#options.schedule();
+    const { session, sequence } = decodeChangeContext(change.context);
+    const pending = session === this.#options.session ? this.#pending.get(sequence) : undefined;
+    if (pending !== undefined) {
+      this.#pending.delete(sequence);
+      pending.resolve({ ok: true, member: this.#resultingMember(pending.request) });
+    }
+    this.#retryDeferredRejections();
+  }
+
+  /** Called when a snapshot from the leader has replaced log entries, which may include membership changes. */
+  onRestored(): void {
+    this.#retryDeferredRejections();
+  }
+
+  expire(): void {
+    const { clock, timeoutMs } = this.#options;
+    for (const [sequence, { startedAt, deferredRejection: rejection }] of this.#pending) {
+      if (clock.now() - startedAt < timeoutMs) continue;
+      this.#fail(sequence, rejection ?? { kind: 'failed', failure: 'E_RAFT_TIMEOUT' });
+    }
+  }
+
+  failAll(failure: RequestFailure): void {
+    for (const sequence of [...this.#pending.keys()]) {
+      this.#fail(sequence, { kind: 'failed', failure });
+    }
+  }
+
+  #fail(sequence: number, rejection: MemberRejection): void {
+    const pending = this.#pending.get(sequence);
+    this.#pending.delete(sequence);
+    pending?.resolve({ ok: false, refusal: rejection });
+  }
+
+  /** Delivers the rejections that were waiting for this member to catch up with the leader. */
+  #retryDeferredRejections(): void {
+    for (const [sequence, { deferredRejection: rejection }] of this.#pending) {
+      if (rejection !== undefined) this.onRejected(sequence, rejection);
+    }
+  }
+
+  /**
+   * Whether the rejection is caused by a change that this member has not applied yet. Such a
+   * rejection must wait, for two reasons. The client must not find a member here after being told
+   * that it is gone. And that change may be an earlier copy of this request, which has then
+   * succeeded.
+   */
+  #shouldDeferRejection({ request, resent }: PendingChange, rejection: MemberRejection): boolean {
+    const { members } = this.#options;
+    const { kind } = rejection;
+    const member = members.get(request.id);
+    if (kind === 'removed') return !members.removed.has(request.id);
+    if (kind === 'learner' && rejection.problem === 'votes-already')
+      return member?.isLearner === true;
+    const exists = kind === 'id-exists' || kind === 'peer-url-exists';
+    const isAddition = request.kind === 'add' || request.kind === 'addLearner';
+    return isAddition && resent && exists && member === undefined;
+  }
+
+  #proposeQueued(): void {
+    const { core, logger } = this.#options;
+    const waiting: QueuedChange[] = [];
+    for (const queued of this.#queued) {
+      const { request } = queued;
+      const rejection = this.#validate(request);
+      if (rejection !== undefined) {
+        queued.reject(rejection);
+        continue;
+      }
+      const { session, sequence, peerUrls } = request;
+      const context = encodeChangeContext({ peerUrls, session, sequence });
+      const kind = entryKinds[request.kind];
+      const proposed = core.proposeMembership({ kind, node: request.id, context });
+      if (proposed.ok) {
+        if (request.kind === 'promote') this.#promotingId = request.id;
+        logger.info('proposed membership change', { change: request.kind, member: request.id });
+      } else if (proposed.reason === 'last-voter') {
+        const reason = 'the last member that has started cannot be removed';
+        queued.reject({ kind: 'unsafe', reason });
+      } else {
+        waiting.push(queued);
+      }
+    }
+    this.#queued = waiting;
+  }
+
+  #validate(request: ChangeRequest): MemberRejection | undefined {
+    const { core, gate, members, strict, learnersMax } = this.#options;
+    const unsupportedReason =
+      request.kind === 'addLearner' ? gate.checkClusterSupport(entryLevel.learners) : undefined;
+    return (
+      validateChange(request, members, learnersMax) ??
+      (unsupportedReason === undefined ? undefined : unsupportedRejection(unsupportedReason)) ??
+      checkLearnerReady(request, members, core) ??
+      (strict ? checkStartedQuorum(request, members) : undefined)
+    );
+  }
+
+  /**
+   * As in etcd, each member checks its own connections, and "not enough started members" takes
+   * precedence over "unhealthy cluster".
+   */
+  #checkHealth(change: RequestedChange): MemberRejection | undefined {
+    const { self, uptimeMs, members, strict } = this.#options;
+    const rejection = strict ? checkConnectedQuorum(change, members, self, uptimeMs) : undefined;
+    return rejection && (checkStartedQuorum(change, members) ?? rejection);
+  }
+
+  /** Turns announced members into voters once they are connected, one at a time. */
+  #addConnectedVoters(): void {
+    const { core, members, connected, logger } = this.#options;
+    for (const { id: node, peerUrls } of members.list()) {
+      if (core.voters.has(node) || core.learners.has(node) || !connected(node)) continue;
+      const context = encodeChangeContext({ peerUrls, session: 0, sequence: 0 });
+      const { ok } = core.proposeMembership({ kind: 'add', node, context });
+      if (ok)
+        logger.info('a new member is connected and now counts toward the quorum', { member: node });
+    }
+  }
+
+  #resultingMember(request: ChangeRequest): Member {
+    const { id, peerUrls } = request;
+    return this.#options.members.get(id) ?? { id, name: '', peerUrls, clientUrls: [] };
+  }
+}
+
+function isLearnerChange({ kind }: ChangeRequest): boolean {
+  return kind === 'addLearner' || kind === 'promote';
+}
+
+function unsupportedRejection(message: string): MemberRejection {
+  return { kind: 'failed', failure: 'E_V3_MEMBERS', message };
+}
+
+function sameRequest(a: ChangeRequest, b: ChangeRequest): boolean {
+  return a.session === b.session && a.sequence === b.sequence;
+}

@@ -1,0 +1,51 @@
+// Handles a full disk: the member rejects its clients' writes and gives up leadership. If it stayed
+// leader, the entries that the other members keep committing would pile up in its memory, waiting
+// to be saved.
+import type { Logger } from '@corral/kit';
+import type { RaftHost } from './raft-host.js';
+import type { Storage } from '../../disk/storage.js';
+
+export type FullDiskOptions = {
+  readonly storage: Pick<Storage, 'onSpace'>;
+  readonly logger: Logger;
+  readonly host: Pick<RaftHost, 'isSaving'>;
+  /** Does nothing unless this member is the leader. Resolves when the attempt is over, even if it failed. */
+  readonly transferLeadership: () => Promise<void>;
+};
+
+export class FullDisk {
+  readonly #options: FullDiskOptions;
+  #isFull = false;
+  #isTransferring = false;
+
+  constructor(options: FullDiskOptions) {
+    this.#options = options;
+    options.storage.onSpace((state) => {
+      this.#isFull = state === 'full';
+      const message = this.#isFull ? 'disk is full: writes are refused' : 'disk has space again';
+      options.logger.warn(message);
+      if (this.#isFull) this.#startTransfer();
+    });
+  }
+
+  get isFull(): boolean {
+    return this.#isFull;
+  }
+
+  /**
+   * Retries the transfer, because this member may have become leader since the disk filled up, or
+   * no peer could take over. It only does so while a save is blocked. Otherwise leadership would
+   * rotate pointlessly when all disks are full.
+   */
+  tick(): void {
+    if (this.#isFull && this.#options.host.isSaving) this.#startTransfer();
+  }
+
+  #startTransfer(): void {
+    if (this.#isTransferring) return;
+    this.#isTransferring = true;
+    void this.#options.transferLeadership().finally(() => {
+      this.#isTransferring = false;
+    });
+  }
+}

@@ -1,0 +1,56 @@
+// Leadership transfer (Raft thesis 3.10). A leader that is about to stop passes leadership on, so
+// that the cluster need not wait for an election timeout. Nothing is appended until the target has
+// the entire log.
+import type { Clock } from '@corral/kit';
+import type { NodeId, RaftNode } from '@corral/raft';
+import type { Transport } from '../../peer/transport.js';
+
+/** Does nothing unless this member is the leader. Resolves when another member is the leader, or on timeout. */
+export async function transferLeadership(options: {
+  readonly core: RaftNode;
+  readonly transport: Pick<Transport, 'connected'>;
+  readonly clock: Clock;
+  readonly schedule: () => void;
+  readonly timeoutMs: number;
+  readonly pollIntervalMs?: number;
+  /**
+   * If set, the target is the longest-connected member, as in etcd. By default it is the member
+   * with the most complete log.
+   */
+  readonly upSince?: ReadonlyMap<NodeId, number> | undefined;
+}): Promise<void> {
+  const { core, transport, upSince } = options;
+  const rank = (id: NodeId, match: number): number => upSince?.get(id) ?? -match;
+  const best = [...core.status().progress]
+    .filter(([id]) => core.voters.has(id) && transport.connected(id))
+    .sort(
+      ([a, progressA], [b, progressB]) => rank(a, progressA.match) - rank(b, progressB.match),
+    )[0];
+  if (core.role === 'leader' && best !== undefined) await transferLeadershipTo(best[0], options);
+}
+
+/**
+ * Resolves to true once another member is the leader, and to false if this member is not the leader
+ * or the transfer times out.
+ */
+export async function transferLeadershipTo(
+  member: NodeId,
+  options: {
+    readonly core: RaftNode;
+    readonly clock: Clock;
+    readonly schedule: () => void;
+    readonly timeoutMs: number;
+    /** How often to check who the leader is. */
+    readonly pollIntervalMs?: number;
+  },
+): Promise<boolean> {
+  const { core, clock, schedule, timeoutMs, pollIntervalMs = 5 } = options;
+  const deadline = clock.now() + timeoutMs;
+  if (!core.transferLeadership(member).ok) return false;
+  schedule();
+  while (core.role === 'leader' || core.leader === undefined) {
+    if (clock.now() >= deadline) return false;
+    await clock.sleep(pollIntervalMs);
+  }
+  return true;
+}

@@ -1,0 +1,336 @@
+// The loop that drives the Raft core: inputs -> step -> ready -> send, save, apply -> saved. It
+// only orders these effects, and does not interpret requests.
+//
+// Inputs only schedule an iteration. One iteration per event-loop pass then handles all of them, so
+// the proposals of a pass are sent as one append and share one disk sync.
+import { errorMessage } from '@corral/kit';
+import type { Clock, Logger, Timer } from '@corral/kit';
+import type {
+  Entry,
+  Message,
+  NodeId,
+  RaftNode,
+  Ready,
+  SnapshotMeta,
+  SoftState,
+} from '@corral/raft';
+import type { Applier } from '../state/applier.js';
+import { entryOverheadBytes } from '../common/limits.js';
+import type { RaftStats } from './raft-stats.js';
+import { SaveQueue } from './save-queue.js';
+import type { Snapshotter } from './snapshotter.js';
+import type { Storage } from '../../disk/storage.js';
+import type { Transport } from '../../peer/transport.js';
+
+/** The host's callbacks into the rest of the server. They are called during an iteration, and must not throw. */
+export interface HostListener {
+  /** The core has ticked, after all pending input was handled. An iteration follows. */
+  onTick(): void;
+  /** An iteration is about to start. Submit the batched proposals and reads now. */
+  beforeTurn(): void;
+  /** Reports new log entries, before they are saved or sent. */
+  onNewEntries(entries: readonly Entry[]): void;
+  onSoftState(soft: SoftState): void;
+  onRead(id: number, index: number): void;
+  onReadFailed(id: number): void;
+  /** The applied index advanced. */
+  onApplied(): void;
+  /** The state was replaced by a leader's snapshot. */
+  onRestored(): void;
+  /** The process cannot continue. It must exit and restart from disk. */
+  onFatal(error: unknown): void;
+}
+
+/** The part of the core that the host needs. */
+export type HostedCore = Pick<
+  RaftNode,
+  'leader' | 'term' | 'role' | 'hasReady' | 'ready' | 'saved' | 'step' | 'tick' | 'wake'
+>;
+
+/** The part of the replicated state that the host needs. */
+export type HostedState = Pick<
+  Applier,
+  'appliedIndex' | 'isBusy' | 'apply' | 'continue' | 'restoreInParts'
+>;
+
+export type RaftHostOptions = {
+  readonly self: NodeId;
+  readonly core: HostedCore;
+  readonly storage: Pick<Storage, 'save' | 'readSnapshot'>;
+  readonly transport: Pick<Transport, 'send'>;
+  readonly stats: Pick<RaftStats, 'onSend'>;
+  readonly applier: HostedState;
+  readonly snapshotter: Pick<Snapshotter, 'onInstalled' | 'maybeStart'>;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly tickMs: number;
+  /** Runs a function after the pending input (`setImmediate`, or the simulator's equivalent). */
+  readonly defer: (run: () => void) => void;
+  readonly listener: HostListener;
+};
+
+/** The maximum number of Readys to handle before yielding to socket I/O. */
+const readysPerIterationMax = 32;
+/** How many bytes of entries to apply before yielding, which takes a few milliseconds. */
+const applyBudgetBytes = 256 * 1024;
+
+export class RaftHost {
+  readonly #options: RaftHostOptions;
+  readonly #saves: SaveQueue;
+  #scheduled = false;
+  #closed = false;
+  /** The snapshot that is being restored. A newer one supersedes it. */
+  #restoring: SnapshotMeta | undefined;
+  /** Committed entries, which wait here while a snapshot is being restored or a long command is running. */
+  readonly #toApply: (readonly Entry[])[] = [];
+  /** The index of the last committed membership change. */
+  #lastChangeIndex = 0;
+  /** Whether a deferred callback will continue applying entries. */
+  #isApplyScheduled = false;
+  /** How many bytes of entries to apply before yielding. Unlimited during startup. */
+  #applyBudget = Infinity;
+  #tickTimer: Timer | undefined;
+  #wakeTimer: Timer | undefined;
+  #ticks = 0;
+  /** Peers that have sent a chunk of a large message since the last tick. */
+  readonly #chunkSenders = new Set<NodeId>();
+
+  constructor(options: RaftHostOptions) {
+    this.#options = options;
+    this.#saves = new SaveQueue({
+      storage: options.storage,
+      onSaved: (readyNumber, messages) => this.#onSaved(readyNumber, messages),
+      onFailure: (error) => this.#fail(error),
+    });
+  }
+
+  /** Whether the core knows of a membership change or a snapshot that has not been applied yet. */
+  get hasStaleMembership(): boolean {
+    return (
+      this.#restoring !== undefined || this.#lastChangeIndex > this.#options.applier.appliedIndex
+    );
+  }
+
+  /** Whether a snapshot from the leader is being restored. */
+  get isRestoring(): boolean {
+    return this.#restoring !== undefined;
+  }
+
+  /** Whether a disk write is in flight. An iteration follows when it completes. */
+  get isSaving(): boolean {
+    return this.#saves.isBusy;
+  }
+
+  get isClosed(): boolean {
+    return this.#closed;
+  }
+
+  /** Applies what was committed before the last stop, then starts ticking. */
+  start(): void {
+    this.#runIteration();
+    this.#applyBudget = applyBudgetBytes;
+    const { clock, tickMs, defer } = this.#options;
+    // Defer each tick until pending socket input is handled. After a stall (SIGSTOP, a long GC
+    // pause), a buffered heartbeat from the leader must take precedence over the overdue election
+    // timeout.
+    this.#tickTimer = clock.every(tickMs, () => defer(() => this.#onTick()));
+  }
+
+  /** Schedules an iteration at the end of this event-loop pass. */
+  schedule(): void {
+    if (this.#scheduled) return;
+    this.#scheduled = true;
+    this.#options.defer(() => {
+      this.#scheduled = false;
+      this.#runIteration();
+    });
+  }
+
+  /** Passes a message from a peer to the core. */
+  step(message: Message): void {
+    this.#guard(() => this.#options.core.step(message));
+    if (this.#options.core.hasReady()) this.schedule();
+  }
+
+  /**
+   * Treats a chunk of a large message as a heartbeat, at most once per tick, so that a slow
+   * transfer is not mistaken for silence.
+   */
+  onChunkReceived(from: NodeId): void {
+    const { core, self } = this.#options;
+    const { leader, term, role } = core;
+    if (this.#chunkSenders.has(from)) return;
+    this.#chunkSenders.add(from);
+    const header = { from, to: self, term, readRound: 0 };
+    if (from === leader) this.step({ kind: 'heartbeat', ...header, commit: 0 });
+    else if (role === 'leader') this.step({ kind: 'heartbeatReply', ...header });
+  }
+
+  /** Stops the loop. To wait for in-flight saves, close the storage. */
+  close(): void {
+    this.#closed = true;
+    this.#tickTimer?.cancel();
+    this.#wakeTimer?.cancel();
+  }
+
+  #onTick(): void {
+    this.#guard(() => {
+      this.#options.core.tick();
+      this.#chunkSenders.clear();
+      this.#options.listener.onTick();
+      this.#ticks += 1;
+      if (this.#ticks % 10 === 0) this.#saves.flushIdle();
+    });
+    this.#runIteration();
+  }
+
+  #runIteration(): void {
+    this.#guard(() => {
+      this.#options.listener.beforeTurn();
+      const { core } = this.#options;
+      let handled = 0;
+      while (core.hasReady()) {
+        this.#handle(core.ready());
+        handled += 1;
+        if (handled >= readysPerIterationMax) {
+          this.schedule();
+          break;
+        }
+      }
+      this.#saves.flush();
+      this.#options.snapshotter.maybeStart();
+    });
+  }
+
+  /**
+   * Handles a Ready in the order that raft's ready.ts requires. Replies that must wait for the disk
+   * are queued with the save, and sent by `#onSaved`.
+   */
+  #handle(ready: Ready): void {
+    const { listener } = this.#options;
+    listener.onNewEntries(ready.entries);
+    if (ready.soft !== undefined) listener.onSoftState(ready.soft);
+    this.#send(ready.messages);
+    this.#saves.add(ready);
+    if (ready.snapshot !== undefined) this.#restore(ready.snapshot);
+    const change = ready.committed.findLast(({ kind }) => kind === 'membership');
+    if (change !== undefined) this.#lastChangeIndex = change.index;
+    if (ready.committed.length > 0) this.#toApply.push(ready.committed);
+    if (!this.#isApplyScheduled) this.#apply();
+    // The requester, on this member or another, waits until the read index is applied.
+    for (const read of ready.reads) listener.onRead(read.id, read.index);
+    for (const read of ready.failedReads) listener.onReadFailed(read.id);
+    if (ready.wake !== undefined) this.#setWake(ready.wake.afterMs, ready.wake.token);
+  }
+
+  #send(messages: readonly Message[]): void {
+    this.#options.stats.onSend(messages);
+    this.#options.transport.send(messages);
+  }
+
+  #apply(): void {
+    const { applier, listener } = this.#options;
+    let remainingBytes = this.#applyBudget;
+    while (this.#restoring === undefined) {
+      const [committed] = this.#toApply;
+      if (committed === undefined) return;
+      // Skip the entries that a restored snapshot already covers.
+      const appliedIndex = applier.appliedIndex;
+      for (const entry of committed.filter(({ index }) => index > appliedIndex)) {
+        applier.apply(entry);
+        // During startup there is no other work to yield to.
+        while (remainingBytes === Infinity && applier.isBusy) applier.continue();
+        remainingBytes -= entryOverheadBytes + entry.data.length;
+        if (remainingBytes > 0 && !applier.isBusy) continue;
+        this.#continueLater();
+        return;
+      }
+      this.#toApply.shift();
+      listener.onApplied();
+    }
+  }
+
+  /**
+   * Yields between the steps of a long command or a long backlog of entries, so that messages and
+   * ticks are handled.
+   */
+  #continueLater(): void {
+    const { applier, defer, listener } = this.#options;
+    this.#isApplyScheduled = true;
+    defer(() => {
+      this.#guard(() => {
+        applier.continue();
+        if (applier.isBusy) {
+          this.#continueLater();
+          return;
+        }
+        this.#isApplyScheduled = false;
+        listener.onApplied();
+        this.#apply();
+      });
+      this.schedule();
+    });
+  }
+
+  #onSaved(readyNumber: number, messages: readonly Message[]): void {
+    this.#guard(() => {
+      // Start writing the batch that accumulated during this save.
+      this.#saves.flush();
+      this.#options.core.saved(readyNumber);
+      this.#send(messages);
+    });
+    this.schedule();
+  }
+
+  #setWake(afterMs: number, token: number): void {
+    this.#wakeTimer?.cancel();
+    this.#wakeTimer = this.#options.clock.setTimer(afterMs, () => {
+      this.#guard(() => this.#options.core.wake(token));
+      this.schedule();
+    });
+  }
+
+  #restore(meta: SnapshotMeta): void {
+    this.#restoring = meta;
+    void this.#readAndRestore(meta).catch((error: unknown) => this.#fail(error));
+  }
+
+  async #readAndRestore(meta: SnapshotMeta): Promise<void> {
+    const { storage, applier, snapshotter, listener, logger, defer } = this.#options;
+    const chunks: Uint8Array[] = [];
+    for await (const chunk of storage.readSnapshot(meta)) chunks.push(chunk);
+    const bytes = chunks.reduce((sum, { length }) => sum + length, 0);
+    // A newer snapshot may arrive in the meantime. The waiting entries then follow that one.
+    const isObsolete = (): boolean => this.#closed || this.#restoring !== meta;
+    if (isObsolete()) return;
+    const steps = applier.restoreInParts(meta, chunks);
+    while (steps.next().done !== true) {
+      await new Promise<void>((resolve) => defer(resolve));
+      if (isObsolete()) return;
+    }
+    snapshotter.onInstalled(meta.index, bytes);
+    logger.info('restored snapshot of the leader', { index: meta.index, term: meta.term });
+    this.#restoring = undefined;
+    listener.onRestored();
+    if (!this.#isApplyScheduled) this.#apply();
+    listener.onApplied();
+    this.schedule();
+  }
+
+  /** Runs `run` unless the host is closed, and treats any exception as fatal. */
+  #guard(run: () => void): void {
+    if (this.#closed) return;
+    try {
+      run();
+    } catch (error) {
+      this.#fail(error);
+    }
+  }
+
+  #fail(error: unknown): void {
+    if (this.#closed) return;
+    this.close();
+    this.#options.logger.error('the server cannot continue', { error: errorMessage(error) });
+    this.#options.listener.onFatal(error);
+  }
+}

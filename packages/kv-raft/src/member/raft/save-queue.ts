@@ -1,0 +1,95 @@
+// Group commit without a timer: everything that arrives while a batch is being synced forms the
+// next batch. A Ready that needs no sync completes with the outstanding batch. A change to the
+// commit index alone is saved with the next batch that must be written anyway.
+import type { Entry, HardState, Message, Ready } from '@corral/raft';
+import type { SaveBatch, Storage } from '../../disk/storage.js';
+
+type Batch = {
+  readonly runs: (readonly Entry[])[];
+  installed: SaveBatch['installed'];
+  lastNumber: number;
+  readonly messages: Message[];
+};
+
+export type SaveQueueOptions = {
+  readonly storage: Pick<Storage, 'save'>;
+  /** Called when everything up to Ready `number` is durable. `messages` may now be sent. */
+  readonly onSaved: (number: number, messages: readonly Message[]) => void;
+  readonly onFailure: (error: unknown) => void;
+};
+
+export class SaveQueue {
+  readonly #options: SaveQueueOptions;
+  #next: Batch | undefined;
+  /**
+   * Only one batch is in flight. A second one would be nearly empty, and later entries would have
+   * to wait for both.
+   */
+  #inFlight: Batch | undefined;
+  #hardState: HardState | undefined;
+  #hardStateUnsaved = false;
+
+  constructor(options: SaveQueueOptions) {
+    this.#options = options;
+  }
+
+  get isBusy(): boolean {
+    return this.#inFlight !== undefined;
+  }
+
+  /** Queues the data that `ready` needs saved. */
+  add(ready: Ready): void {
+    if (ready.hardState !== undefined) {
+      this.#hardState = ready.hardState;
+      this.#hardStateUnsaved = true;
+    }
+    if (ready.mustSync) {
+      this.#next ??= emptyBatch();
+      if (ready.snapshot !== undefined) {
+        this.#next.installed = ready.snapshot;
+        this.#next.runs.length = 0;
+      }
+      if (ready.entries.length > 0) this.#next.runs.push(ready.entries);
+      attach(this.#next, ready);
+      return;
+    }
+    const outstanding = this.#next ?? this.#inFlight;
+    if (outstanding === undefined) this.#options.onSaved(ready.number, ready.messagesAfterSave);
+    else attach(outstanding, ready);
+  }
+
+  /** Starts saving the next batch, unless one is still in flight. */
+  flush(): void {
+    const batch = this.#next;
+    if (batch === undefined || this.#inFlight !== undefined) return;
+    this.#next = undefined;
+    this.#inFlight = batch;
+    this.#hardStateUnsaved = false;
+    // It is safe to include the latest commit index, because every entry up to it is in this batch
+    // or an earlier one.
+    const { runs, installed } = batch;
+    const hardState = this.#hardState;
+    const { storage, onSaved, onFailure } = this.#options;
+    storage.save({ runs, hardState, installed }).then(() => {
+      this.#inFlight = undefined;
+      onSaved(batch.lastNumber, batch.messages);
+    }, onFailure);
+  }
+
+  /** Saves a commit index that no batch has included. Called periodically. */
+  flushIdle(): void {
+    if (!this.#hardStateUnsaved || this.#next !== undefined || this.isBusy) return;
+    this.#hardStateUnsaved = false;
+    const { storage, onFailure } = this.#options;
+    storage.save({ runs: [], hardState: this.#hardState, installed: undefined }).catch(onFailure);
+  }
+}
+
+function emptyBatch(): Batch {
+  return { runs: [], installed: undefined, lastNumber: 0, messages: [] };
+}
+
+function attach(batch: Batch, ready: Ready): void {
+  batch.lastNumber = ready.number;
+  for (const message of ready.messagesAfterSave) batch.messages.push(message);
+}

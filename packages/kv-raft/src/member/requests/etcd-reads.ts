@@ -1,0 +1,131 @@
+// Linearizable reads as etcd serves them for the v3 API. Only one ReadIndex request is in flight at
+// a time, and the reads that arrive meanwhile share the next one. A request is retried until it
+// gets a response or the leader changes. A leader change fails its reads, and the queued reads
+// proceed. (etcd 3.4, etcdserver/v3_server.go, linearizableReadLoop)
+import type { Clock } from '@corral/kit';
+import type { RequestFailure } from '../common/backend.js';
+import type { MemberMetrics } from '../common/member-metrics.js';
+import type { ReadOutcome, ReadQueue } from './read-barrier.js';
+
+type Resolve = (outcome: ReadOutcome) => void;
+type ReadIndexRequest = {
+  readonly round: number;
+  readonly reads: readonly Resolve[];
+  /**
+   * How many of `reads` fail if this request fails. When reads arrive together, etcd sends a
+   * request for the first one only, and the others wait for the next request. Here they share one
+   * request, which is cheaper.
+   */
+  readonly failCount: number;
+  readonly startedAt: number;
+  sentAt: number;
+  /** The read index from the response. This member must apply up to it before it serves the reads. */
+  index: number | undefined;
+};
+
+export type EtcdReadsOptions = {
+  readonly clock: Clock;
+  /** Measured from when a ReadIndex request is first sent, so the reads queued after it can wait longer. */
+  readonly timeoutMs: number;
+  /** See `ReadBarrierOptions.nextRound`. */
+  readonly nextRound: () => number;
+  readonly requestReadIndex: (round: number) => boolean;
+  readonly appliedIndex: () => number;
+  readonly metrics?: Pick<MemberMetrics, 'readsFailed' | 'readsSlow'> | undefined;
+};
+
+/** The interval between retries of a ReadIndex request. */
+const retryMs = 500;
+
+export class EtcdReads implements ReadQueue {
+  readonly #options: EtcdReadsOptions;
+  #waiting: Resolve[] = [];
+  #request: ReadIndexRequest | undefined;
+  /** The round of the last request that finished. */
+  #lastRound: number | undefined;
+
+  constructor(options: EtcdReadsOptions) {
+    this.#options = options;
+  }
+
+  wait(): Promise<ReadOutcome> {
+    return new Promise((resolve) => {
+      this.#waiting.push(resolve);
+    });
+  }
+
+  flush(): void {
+    this.#startRequest(1);
+  }
+
+  /** Starts a ReadIndex request for the waiting reads, even if there is no leader. */
+  #startRequest(failCount: number): void {
+    if (this.#waiting.length === 0 || this.#request !== undefined) return;
+    const { clock, nextRound, requestReadIndex } = this.#options;
+    const round = nextRound();
+    const now = clock.now();
+    const reads = this.#waiting;
+    this.#request = { round, reads, failCount, startedAt: now, sentAt: now, index: undefined };
+    this.#waiting = [];
+    requestReadIndex(round);
+  }
+
+  confirm(round: number, index: number): void {
+    // A duplicate response means that the request was retried.
+    if (this.#lastRound === round) this.#options.metrics?.readsSlow.add();
+    if (this.#request?.round !== round) return;
+    this.#request.index ??= index;
+    this.onApplied();
+  }
+
+  fail(): void {
+    // etcd does not report failed requests. `expire` retries the request later.
+  }
+
+  /** Called when there is a new leader, or the same leader in a later term. */
+  onLeaderChanged(): void {
+    const request = this.#request;
+    if (request === undefined || request.index !== undefined) return;
+    this.#options.metrics?.readsFailed.add();
+    this.#fail(request, 'E_RAFT_LEADER_CHANGED');
+  }
+
+  onApplied(): void {
+    const { index = Infinity, reads = [] } = this.#request ?? {};
+    if (index <= this.#options.appliedIndex()) this.#finishRequest(reads, { ok: true });
+  }
+
+  expire(): void {
+    const request = this.#request;
+    if (request === undefined || request.index !== undefined) return;
+    const { clock, timeoutMs, requestReadIndex } = this.#options;
+    const now = clock.now();
+    if (now - request.startedAt >= timeoutMs) {
+      this.#options.metrics?.readsSlow.add();
+      this.#fail(request, 'E_RAFT_TIMEOUT');
+    } else if (now - request.sentAt >= retryMs) {
+      request.sentAt = now;
+      requestReadIndex(request.round);
+    }
+  }
+
+  failAll(failure: RequestFailure): void {
+    const reads = [...(this.#request?.reads ?? []), ...this.#waiting];
+    this.#request = undefined;
+    this.#waiting = [];
+    for (const resolve of reads) resolve({ ok: false, failure });
+  }
+
+  #fail({ reads, failCount }: ReadIndexRequest, failure: RequestFailure): void {
+    this.#waiting = [...reads.slice(failCount), ...this.#waiting];
+    this.#finishRequest(reads.slice(0, failCount), { ok: false, failure });
+  }
+
+  /** Resolves `reads`, then starts one request for all waiting reads. */
+  #finishRequest(reads: readonly Resolve[], outcome: ReadOutcome): void {
+    this.#lastRound = this.#request?.round;
+    this.#request = undefined;
+    for (const resolve of reads) resolve(outcome);
+    this.#startRequest(Infinity);
+  }
+}

@@ -1,0 +1,254 @@
+// The pending proposals of this member's clients. A proposal stays here until its entry is applied
+// locally or it times out. failover.ts decides whether to propose it again when the leader is lost.
+// Its session and sequence number make a duplicate harmless.
+import type { Clock } from '@corral/kit';
+import type { ProposalOutcome, RequestFailure } from '../common/backend.js';
+import type { MemberMetrics } from '../common/member-metrics.js';
+import { encodeRequest } from '../../disk/request-codec.js';
+import type { Request } from '../../disk/request-codec.js';
+
+export type PendingProposal = {
+  readonly data: Uint8Array;
+  readonly startedAt: number;
+  /** When the proposal was last sent to a leader. From then on, its outcome is unknown until it is applied. */
+  readonly sentAt: number | undefined;
+};
+
+type TrackedProposal = PendingProposal & {
+  readonly sequence: number;
+  readonly data: Buffer;
+  readonly resolve: (outcome: ProposalOutcome) => void;
+  sentAt: number | undefined;
+  /** How many times the proposal was sent to a leader. */
+  attempts: number;
+  /** A snapshot replaced log entries after the proposal was sent, so it may have been applied without notice. */
+  mayBeInSnapshot: boolean;
+};
+
+export type ProposalLimits = {
+  readonly timeoutMs: number;
+  /** How long a proposal waits for a response before it is resent to the leader. Infinity disables resending. */
+  readonly resendMs: number;
+  /**
+   * As in etcd, other members may relay a proposal even after this member is removed. Also, a
+   * proposal past its deadline times out even if its result arrives before `expire` runs, which
+   * happens when the process was paused.
+   */
+  readonly emulatesEtcd?: boolean;
+  /** New proposals are rejected while the pending ones exceed this many bytes. */
+  readonly pendingBytesMax: number;
+};
+
+export type ProposalsOptions = {
+  readonly session: number;
+  readonly clock: Clock;
+  readonly limits: ProposalLimits;
+  readonly metrics?: Pick<MemberMetrics, 'proposals' | 'proposalsFailed'> | undefined;
+};
+
+export class Proposals {
+  readonly #options: ProposalsOptions;
+  #session: number;
+  readonly #pending = new Map<number, TrackedProposal>();
+  /**
+   * Proposals waiting to be sent. Finished ones are removed immediately, or the queue could grow
+   * without bound while there is no leader.
+   */
+  #queue = new Set<TrackedProposal>();
+  #nextSequence = 1;
+  /** No proposal with a lower sequence number is pending. */
+  #lowestPending = 1;
+  #pendingBytes = 0;
+  /** Whether this member has been removed from the cluster. */
+  #isRemoved = false;
+
+  constructor(options: ProposalsOptions) {
+    this.#options = options;
+    this.#session = options.session;
+  }
+
+  /** Whether `session` is the current session of this process, or one of its earlier ones. */
+  ownsSession(session: number): boolean {
+    return session >= this.#options.session && session <= this.#session;
+  }
+
+  /**
+   * Starts a new session, so that later proposals do not mark the earlier ones as finished. A
+   * proposal that timed out can then still be applied, however many others have completed since.
+   */
+  startSession(): void {
+    this.#session += 1;
+  }
+
+  get size(): number {
+    return this.#pending.size;
+  }
+
+  /** Queues a request. The promise never rejects. */
+  add(request: Request): Promise<ProposalOutcome> {
+    if (this.#isRemoved) return Promise.resolve({ ok: false, failure: 'E_RAFT_REMOVED' });
+    if (this.#pendingBytes > this.#options.limits.pendingBytesMax) {
+      return Promise.resolve({ ok: false, failure: 'E_RAFT_TOO_MANY_REQUESTS' });
+    }
+    return new Promise((resolve) => {
+      const sequence = this.#nextSequence;
+      this.#nextSequence += 1;
+      const low = this.#findLowestPending();
+      const data = encodeRequest({ session: this.#session, sequence, low }, request);
+      const startedAt = this.#options.clock.now();
+      const pending = {
+        sequence,
+        data,
+        startedAt,
+        resolve,
+        sentAt: undefined,
+        attempts: 0,
+        mayBeInSnapshot: false,
+      };
+      this.#pending.set(sequence, pending);
+      this.#pendingBytes += data.length;
+      this.#queue.add(pending);
+    });
+  }
+
+  /** Allocates a sequence number for a request that is not a store command (a membership change). */
+  takeSequence(): number {
+    const sequence = this.#nextSequence;
+    this.#nextSequence += 1;
+    return sequence;
+  }
+
+  get hasQueued(): boolean {
+    return this.#queue.size > 0;
+  }
+
+  /** Removes and returns the queued proposals. The caller must send them to the leader immediately. */
+  takeQueued(): readonly Buffer[] {
+    const now = this.#options.clock.now();
+    const data: Buffer[] = [];
+    for (const pending of this.#queue) {
+      pending.sentAt = now;
+      pending.attempts += 1;
+      data.push(pending.data);
+    }
+    this.#queue.clear();
+    return data;
+  }
+
+  /** Queues all pending proposals again. Used when a leader loss or change makes their outcome unknown. */
+  requeueAll(): void {
+    this.#queue = new Set(this.#pending.values());
+  }
+
+  /** Drops the proposals that were queued for a lost leader. They are never sent, and time out. */
+  dropQueued(): void {
+    this.takeQueued();
+  }
+
+  /** Returns the encoded command of a pending proposal. */
+  dataOf(sequence: number): Uint8Array | undefined {
+    return this.#pending.get(sequence)?.data;
+  }
+
+  /** Queues a proposal again after a leader declined to append it. */
+  requeue(sequence: number): void {
+    const pending = this.#pending.get(sequence);
+    if (pending !== undefined) this.#queue.add(pending);
+  }
+
+  /**
+   * Handles a proposal that the leader has no capacity for. Only a first attempt is rejected,
+   * because after a resend the earlier copy may still be applied.
+   */
+  rejectOverloaded(sequence: number): void {
+    this.rejectIfFirstAttempt(sequence, 'E_RAFT_TOO_MANY_REQUESTS');
+  }
+
+  /** Rejects a proposal unless it has been resent, in which case the earlier copy may still be applied. */
+  rejectIfFirstAttempt(sequence: number, failure: RequestFailure, message?: string): void {
+    if (this.#pending.get(sequence)?.attempts === 1) {
+      this.reject(sequence, failure, message);
+    }
+  }
+
+  reject(sequence: number, failure: RequestFailure, message?: string): void {
+    this.#finish(sequence, { ok: false, failure, message });
+  }
+
+  /** Resolves a local proposal that has been applied. */
+  settle(sequence: number, result: unknown): void {
+    const pending = this.#pending.get(sequence);
+    if (this.#options.limits.emulatesEtcd && pending !== undefined && this.#hasTimedOut(pending))
+      return;
+    this.#finish(sequence, { ok: true, answer: result });
+  }
+
+  /** Fails the proposals that have timed out, and requeues those that may have been lost. */
+  expire(classifyTimeout: (request: PendingProposal) => RequestFailure): void {
+    const now = this.#options.clock.now();
+    for (const pending of this.#pending.values()) {
+      if (this.#hasTimedOut(pending)) {
+        this.reject(pending.sequence, classifyTimeout(pending));
+      } else if (
+        pending.sentAt !== undefined &&
+        now - pending.sentAt >= this.#options.limits.resendMs
+      ) {
+        this.requeue(pending.sequence);
+      }
+    }
+  }
+
+  /**
+   * Called when this member has applied its own removal. No leader appends proposals from a member
+   * whose removal is in its log, and all earlier entries have been applied here. So the remaining
+   * proposals will never be applied, unless a snapshot included them or another member relays them.
+   */
+  onRemoved(): void {
+    this.#isRemoved = true;
+    const { emulatesEtcd = false } = this.#options.limits;
+    for (const { sequence, mayBeInSnapshot, attempts } of [...this.#pending.values()]) {
+      const isOutcomeUnknown = mayBeInSnapshot || (emulatesEtcd && attempts > 0);
+      this.reject(sequence, isOutcomeUnknown ? 'E_RAFT_STOPPED' : 'E_RAFT_REMOVED');
+    }
+  }
+
+  /**
+   * Called when a snapshot from the leader has replaced log entries, which may include proposals
+   * that were already sent.
+   */
+  onRestored(): void {
+    for (const pending of this.#pending.values()) {
+      if (pending.attempts > 0) pending.mayBeInSnapshot = true;
+    }
+  }
+
+  failAll(failure: RequestFailure): void {
+    for (const sequence of [...this.#pending.keys()]) this.reject(sequence, failure);
+  }
+
+  #hasTimedOut({ startedAt }: TrackedProposal): boolean {
+    return this.#options.clock.now() - startedAt >= this.#options.limits.timeoutMs;
+  }
+
+  #finish(sequence: number, outcome: ProposalOutcome): void {
+    const pending = this.#pending.get(sequence);
+    if (pending === undefined) return;
+    this.#pending.delete(sequence);
+    this.#queue.delete(pending);
+    this.#pendingBytes -= pending.data.length;
+    if (outcome.ok)
+      this.#options.metrics?.proposals.add(this.#options.clock.now() - pending.startedAt);
+    else this.#options.metrics?.proposalsFailed.add();
+    pending.resolve(outcome);
+  }
+
+  /**
+   * Reading the map's first key would be slow, because iteration skips every entry deleted since
+   * the map last grew.
+   */
+  #findLowestPending(): number {
+    while (this.#lowestPending < this.#nextSequence - 1 && !this.#pending.has(this.#lowestPending))
+      this.#lowestPending += 1;
+    return this.#lowestPending;
+  }
+}

@@ -1,0 +1,116 @@
+// The v2 state machine: the key tree, which also stores the members and users.
+import type { Entry, MembershipChange } from '@corral/raft';
+import { Store } from '@corral/store';
+import type { CommandResult, SnapshotInProgress } from '@corral/store';
+import { authPrefix } from '../../auth/auth-data.js';
+import { AuthState } from '../../auth/auth-state.js';
+import { clusterPrefix, keysPrefix } from '../common/backend.js';
+import { LongCommand } from './machine.js';
+import type { Machine } from './machine.js';
+import { Members } from './members.js';
+import { defaultWatchHistory as usualHistoryMax } from '../../config/limits.js';
+import { decodeRequest, isValidRequest } from '../../disk/request-codec.js';
+
+/** Removing this many nodes takes a few milliseconds. */
+const expiriesPerStep = 1_000;
+
+export type V2MachineOptions = {
+  /** How many past events are kept for watches to start from. Defaults to 1,000, as in etcd. */
+  readonly historyMax?: number;
+  /** Runs a function after the pending input. Defaults to `setImmediate`. */
+  readonly defer?: (run: () => void) => void;
+};
+
+export class V2Machine implements Machine {
+  readonly tag = 'v2';
+  readonly store: Store;
+  readonly members: Members;
+  readonly auth: AuthState;
+  readonly #onClusterData: () => void;
+  readonly #defer: (run: () => void) => void;
+  #isTidying = false;
+
+  /**
+   * `onClusterData` is called when a key under etcd's internal prefix changes (member names, client
+   * URLs, cluster version).
+   */
+  constructor(
+    onClusterData: () => void,
+    { defer = setImmediate, historyMax = usualHistoryMax }: V2MachineOptions = {},
+  ) {
+    this.store = new Store({ namespaces: [clusterPrefix, keysPrefix], historyMax });
+    this.#defer = defer;
+    this.members = new Members(this.store);
+    this.auth = new AuthState(this.store);
+    this.#onClusterData = onClusterData;
+  }
+
+  accepts(data: Uint8Array): boolean {
+    return isValidRequest(data);
+  }
+
+  /** Barriers and expiries have no result. */
+  apply(entry: Entry): CommandResult | LongCommand | undefined {
+    const request = decodeRequest(entry.data);
+    if (request.kind === 'barrier') return undefined;
+    if (request.kind === 'expire') return this.#expire(request.now);
+    const result = this.store.apply(request);
+    if (!this.#isTidying) this.#tidy();
+    if (request.path.startsWith(`${clusterPrefix}/`)) {
+      this.members.reload();
+      this.#onClusterData();
+    } else if (request.path.startsWith(`${authPrefix}/`)) {
+      this.auth.reload();
+    }
+    return result;
+  }
+
+  applyChange(change: MembershipChange): void {
+    this.members.applyChange(change);
+  }
+
+  beginSnapshot(): SnapshotInProgress {
+    return this.store.beginSnapshot();
+  }
+
+  restore(chunks: Iterable<Uint8Array>): void {
+    this.store.restore(chunks);
+    this.#reload();
+  }
+
+  /** Like `restore`, but yields between steps. Returns a function that makes the restored state visible. */
+  *beginRestore(chunks: Iterable<Uint8Array>): Generator<undefined, () => void> {
+    const replaceStore = yield* this.store.restoreInParts(chunks);
+    return () => {
+      replaceStore();
+      this.#reload();
+    };
+  }
+
+  #reload(): void {
+    this.members.reload();
+    this.auth.reload();
+  }
+
+  /**
+   * Each expired node gets its own store index, so between two steps the store is in a valid state
+   * for one of those indexes.
+   */
+  #expire(now: number): LongCommand | undefined {
+    const { store } = this;
+    const expireBatch = (): boolean => store.expire(now, expiriesPerStep).length < expiriesPerStep;
+    const isDone = expireBatch();
+    if (!this.#isTidying) this.#tidy();
+    if (isDone) return undefined;
+    const steps = function* (): Generator<undefined, undefined> {
+      while (!expireBatch()) yield undefined;
+    };
+    return new LongCommand(steps());
+  }
+
+  /** Finishes the cleanup after a large deletion, one step per event-loop iteration. */
+  readonly #tidy = (): void => {
+    this.#isTidying = !this.store.tidy();
+    if (this.#isTidying) this.#defer(this.#tidy);
+  };
+}

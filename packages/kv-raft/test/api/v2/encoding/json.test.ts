@@ -1,0 +1,39 @@
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { goJson, goString } from '../../../../src/api/v2/encoding/json.js';
+
+const text = fc.string({ unit: 'binary', maxLength: 40 });
+
+describe('Go-compatible JSON encoding', () => {
+  it('round-trips any string through JSON.parse', () => {
+    fc.assert(
+      fc.property(text, (value) => {
+        expect(JSON.parse(goString(value))).toBe(value);
+        expect(goString(value)).toBe(goJson(value));
+        expect(JSON.parse(goJson({ value }))).toEqual({ value });
+      }),
+    );
+  });
+
+  it('encodes every character the same in goString and goJson', () => {
+    const characters = Array.from({ length: 0xd800 }, (_, code) => String.fromCharCode(code));
+    for (let code = 0xe000; code <= 0xffff; code += 1) characters.push(String.fromCharCode(code));
+
+    expect(characters.filter((character) => goString(character) !== goJson(character))).toEqual([]);
+  });
+
+  it('keeps a literal backslash before a b or an f', () => {
+    expect(goString('C:\\bin\\files')).toBe('"C:\\\\bin\\\\files"');
+  });
+
+  it.each([
+    ['<a href="x">&', '"\\u003ca href=\\"x\\"\\u003e\\u0026"'],
+    ['\b\f\u0001\u007f', '"\\u0008\\u000c\\u0001\u007f"'],
+    ['\t\n\r', '"\\t\\n\\r"'],
+    ['\u2028\u2029', '"\\u2028\\u2029"'],
+    ['\ufffd', '"\\ufffd"'],
+    ['é€😀', '"é€😀"'],
+  ])('writes %j as %s', (value, expected) => {
+    expect(goString(value)).toBe(expected);
+  });
+});

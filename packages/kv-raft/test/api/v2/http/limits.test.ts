@@ -1,0 +1,144 @@
+// The -limit-* flags. Each test sends a request that exceeds a limit, both to a member with the
+// limit and to one without.
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { exchange, sendForm, get, open, parseV2Response } from '../../../support/exchange.js';
+import type { RawRequest } from '../../../support/exchange.js';
+import { startSingleMember } from '../../../support/member.js';
+import type { TestMember } from '../../../support/member.js';
+
+const limits = {
+  'head-bytes': 8_192,
+  'url-bytes': 2_048,
+  headers: 32,
+  'form-bytes': 4_096,
+  'value-bytes': 1_000,
+  'key-bytes': 1_024,
+  'key-depth': 64,
+  nodes: 10,
+  watches: 1,
+};
+let limited: TestMember;
+let unlimited: TestMember;
+
+beforeAll(async () => {
+  const args = Object.entries(limits).map(([name, value]) => `-limit-${name}=${value}`);
+  [limited, unlimited] = await Promise.all([startSingleMember(args), startSingleMember()]);
+  for (const { url } of [limited, unlimited]) {
+    for (let i = 0; i < 11; i += 1) await sendForm(url, 'PUT', `/v2/keys/many/${i}`, 'value=x');
+  }
+});
+afterAll(async () => {
+  await limited[Symbol.asyncDispose]();
+  await unlimited[Symbol.asyncDispose]();
+});
+
+const put = (path: string, body = 'value=1'): RawRequest => ({
+  method: 'PUT',
+  path: `/v2/keys${path}`,
+  headers: { 'Content-Type': 'application/x-www-form-urlencoded' },
+  body,
+});
+const manyHeaders = Object.fromEntries(Array.from({ length: 40 }, (_, i) => [`X-${i}`, 'x']));
+
+describe('a request over a limit', () => {
+  it.each<[string, RawRequest, number, string]>([
+    [
+      'url-bytes',
+      { method: 'GET', path: `/v2/keys?x=${'x'.repeat(2_048)}` },
+      414,
+      'the URL is longer than 2048 bytes',
+    ],
+    [
+      'headers',
+      { method: 'GET', path: '/v2/keys/many', headers: manyHeaders },
+      431,
+      'there are more than 32 headers',
+    ],
+    ['form-bytes', put('/a', `value=${'x'.repeat(4_096)}`), 413, 'http: POST too large'],
+    [
+      'value-bytes',
+      put('/a', `value=${'x'.repeat(1_001)}`),
+      413,
+      'the value is larger than 1000 bytes',
+    ],
+    ['key-bytes', put(`/${'k'.repeat(1_024)}`), 414, 'the key is longer than 1024 bytes'],
+    ['key-depth', put('/k'.repeat(65)), 414, 'the key has more than 64 segments'],
+    [
+      'nodes',
+      { method: 'GET', path: '/v2/keys/many' },
+      413,
+      'the listing has more than 10 nodes; request a smaller directory',
+    ],
+  ])(
+    'is rejected under -limit-%s, and accepted without it',
+    async (_name, request, status, cause) => {
+      const rejected = await exchange(limited.url, request);
+      const accepted = await exchange(unlimited.url, request);
+
+      expect([rejected.status, parseV2Response(rejected).cause]).toEqual([status, cause]);
+      expect([200, 201]).toContain(accepted.status);
+    },
+  );
+
+  it('is rejected with status 431 under -limit-head-bytes', async () => {
+    const request = { method: 'GET', path: '/v2/keys', headers: { X: 'x'.repeat(9_000) } };
+
+    expect((await exchange(limited.url, request)).status).toBe(431);
+    expect((await exchange(unlimited.url, request)).status).toBe(200);
+  });
+
+  it('is rejected with 503 under -limit-watches until another watch ends', async () => {
+    const path = '/v2/keys/watched?wait=true';
+    const first = await open(limited.url, { method: 'GET', path });
+
+    const rejected = await get(limited.url, path);
+    first.destroy();
+    await sendForm(limited.url, 'PUT', '/v2/keys/watched', 'value=1');
+
+    expect([rejected.status, parseV2Response(rejected).cause]).toEqual([
+      503,
+      'etcdserver: too many requests',
+    ]);
+    expect((await get(limited.url, `${path}&waitIndex=1`)).status).toBe(200);
+  });
+
+  it('gets a plain JSON message outside /v2/keys', async () => {
+    const response = await get(limited.url, `/version?x=${'x'.repeat(2_048)}`);
+
+    expect([response.status, response.body]).toEqual([
+      414,
+      '{"message":"the URL is longer than 2048 bytes"}',
+    ]);
+  });
+});
+
+describe('a key with thousands of segments', () => {
+  it('is listed completely', async () => {
+    await exchange(unlimited.url, put(`/deep${'/a'.repeat(3_000)}`));
+
+    const { status, body } = await get(unlimited.url, '/v2/keys/deep?recursive=true');
+
+    expect(status).toBe(200);
+    expect(body.match(/"key":/g)).toHaveLength(3_001);
+  });
+
+  it('has its huge listing streamed, and the member keeps serving', async () => {
+    await exchange(unlimited.url, put(`/deeper${'/a'.repeat(30_000)}`));
+
+    const hugeListing = await open(unlimited.url, {
+      method: 'GET',
+      path: '/v2/keys/deeper?recursive=true',
+    });
+    let bytes = 0;
+    for await (const chunk of hugeListing) {
+      bytes += (chunk as Buffer).length;
+      if (bytes > 10_000_000) break;
+    }
+
+    expect([hugeListing.statusCode, hugeListing.headers['transfer-encoding']]).toEqual([
+      200,
+      'chunked',
+    ]);
+    expect((await get(unlimited.url, '/v2/keys/deeper')).status).toBe(200);
+  });
+});

@@ -1,0 +1,119 @@
+// Calls that require a leader (`hasleader` metadata), on a manual clock.
+import { ManualClock } from '@corral/kit/testing';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { Admission } from '../../../../src/api/v3/calls/admission.js';
+import type { Caller } from '../../../../src/api/v3/calls/callers.js';
+import type { StreamClient, OpenStream } from '../../../../src/api/v3/calls/calls.js';
+import type { Failover } from '../../../../src/config/failover.js';
+import { anonymousCaller } from '../../../support/anonymous-caller.js';
+import { idleBackend } from '../../../support/fake-backend.js';
+
+const leaderRequiringCaller: Caller = {
+  ...anonymousCaller,
+  metadata: { get: (name) => (name === 'hasleader' ? 'true' : undefined) },
+};
+
+/** Offers one unary call and one stream, on a member that has a leader until `loseLeader` is called. */
+function createFixture(failover: Failover) {
+  const clock = new ManualClock();
+  let lostAt: number | undefined;
+  const backend = {
+    ...idleBackend,
+    failover,
+    get raft() {
+      const leaderlessMs = lostAt === undefined ? 0 : clock.now() - lostAt;
+      return {
+        ...idleBackend.raft,
+        leaderId: lostAt === undefined ? 'b2' : undefined,
+        leaderlessMs,
+      };
+    },
+  };
+  const callers = { waitForToken: () => undefined };
+  const admission = new Admission({ backend, callers }, clock, 1_000);
+  onTestFinished(() => admission.close());
+  const closed: string[] = [];
+  const watch = (client: StreamClient<object>): OpenStream<object> => ({
+    receive: () => client.end(),
+    onClose: () => closed.push('watch'),
+  });
+  const errors: unknown[] = [];
+  const client = {
+    send: () => true,
+    end: () => undefined,
+    fail: (error: unknown) => errors.push(error),
+  };
+  return {
+    clock,
+    closed,
+    errors,
+    call: (caller: Caller) =>
+      admission.call('range', () => ({ count: 1 }), {}, Buffer.alloc(0), caller),
+    open: (caller: Caller) => admission.open('watch', watch, client, caller),
+    loseLeader: () => (lostAt = clock.now()),
+    regainLeader: () => (lostAt = undefined),
+  };
+}
+
+const noLeader = { code: 14, message: 'etcdserver: no leader' };
+
+describe("with etcd's failover", () => {
+  it('rejects only the calls that require a leader, as soon as there is none', () => {
+    const { call, open, loseLeader } = createFixture('etcd');
+
+    expect(call(leaderRequiringCaller)).toEqual({ count: 1 });
+    loseLeader();
+
+    expect(() => call(leaderRequiringCaller)).toThrow(expect.objectContaining(noLeader));
+    expect(() => open(leaderRequiringCaller)).toThrow(expect.objectContaining(noLeader));
+    expect(call(anonymousCaller)).toEqual({ count: 1 });
+    expect(open(anonymousCaller)).toBeDefined();
+  });
+
+  it('ends a stream that requires a leader after three election timeouts without one', async () => {
+    const { clock, closed, errors, loseLeader, open } = createFixture('etcd');
+    open(leaderRequiringCaller);
+    open(anonymousCaller);
+
+    loseLeader();
+    await clock.advance(2_999);
+    const errorsBeforeDeadline = errors.length;
+    await clock.advance(1);
+
+    expect(errorsBeforeDeadline).toBe(0);
+    expect(errors).toEqual([expect.objectContaining(noLeader)]);
+    expect(closed).toEqual(['watch']);
+  });
+
+  it('does not fail a stream if a leader returns in time, or if the stream has already ended', async () => {
+    const { clock, errors, regainLeader, loseLeader, open } = createFixture('etcd');
+    open(leaderRequiringCaller);
+    open(leaderRequiringCaller).onClose?.();
+    open(leaderRequiringCaller).receive({});
+
+    loseLeader();
+    await clock.advance(2_500);
+    regainLeader();
+    await clock.advance(1_000);
+    loseLeader();
+    await clock.advance(2_400);
+    const errorsAfterBriefOutages = errors.length;
+    await clock.advance(1_000);
+
+    expect(errorsAfterBriefOutages).toBe(0);
+    expect(errors).toHaveLength(1);
+  });
+});
+
+it('with quick failover, rejects calls only after a long outage, and leaves streams open', async () => {
+  const { call, clock, errors, loseLeader, open } = createFixture('quick');
+  open(leaderRequiringCaller);
+
+  loseLeader();
+  await clock.advance(3_000);
+  expect(call(leaderRequiringCaller)).toEqual({ count: 1 });
+  await clock.advance(1);
+
+  expect(() => call(leaderRequiringCaller)).toThrow(expect.objectContaining(noLeader));
+  expect(errors).toEqual([]);
+});

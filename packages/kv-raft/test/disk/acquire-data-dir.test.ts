@@ -1,0 +1,186 @@
+// Tests that only one process at a time holds a data directory, whatever happened to the previous
+// holder.
+import fs, { readdirSync, rmSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { ManualClock, RecordingLog } from '@corral/kit/testing';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import type { DataDirOptions } from '../../src/disk/data-dir.js';
+import { lockDirectory } from '../../src/disk/dir-lock.js';
+import { realDiskFs } from '../../src/disk/disk-fs.js';
+import { acquireDataDir } from '../../src/disk/acquire-data-dir.js';
+import { createStaleLock, runWithClock, disableSockets } from '../support/lock-holders.js';
+import { dataDirOptions } from '../support/storage-helpers.js';
+import { replaceBuiltin } from '../support/replace-builtin.js';
+import { createTestDir } from '../support/test-dir.js';
+
+type DirLock = Awaited<ReturnType<typeof acquireDataDir>>;
+
+const lockedError = { code: 'E_DATA_DIR_LOCKED' };
+
+async function acquire(dataDir: string, overrides: Partial<DataDirOptions> = {}): Promise<DirLock> {
+  const lock = await acquireDataDir(dataDirOptions(realDiskFs, { dataDir, ...overrides }));
+  onTestFinished(() => lock.release());
+  return lock;
+}
+
+describe('locking a data directory', () => {
+  it('allows one holder at a time, and ignores a repeated release', async () => {
+    const dataDir = createTestDir();
+    const first = await acquire(dataDir);
+
+    await expect(acquire(dataDir)).rejects.toMatchObject(lockedError);
+    first.release();
+    expect(readdirSync(dataDir)).toEqual([]);
+    await acquire(dataDir);
+    first.release();
+
+    await expect(acquire(dataDir)).rejects.toThrow(
+      `the data directory ${dataDir} is in use by process ${process.pid}. Stop that process first`,
+    );
+  });
+
+  it('grants a killed holder’s directory to exactly one of ten concurrent processes', async () => {
+    for (let round = 0; round < 20; round += 1) {
+      const dataDir = createTestDir();
+      await createStaleLock(dataDir, `round${round}`);
+
+      const results = await Promise.allSettled(Array.from({ length: 10 }, () => acquire(dataDir)));
+
+      const rejected = results.filter((result) => result.status === 'rejected');
+      expect(rejected.map(({ reason }) => (reason as typeof lockedError).code)).toEqual(
+        Array.from({ length: 9 }, () => lockedError.code),
+      );
+    }
+  });
+
+  it('succeeds if another process was killed during a takeover', async () => {
+    const dataDir = createTestDir();
+    const marker = await createStaleLock(dataDir);
+    symlinkSync('.corral-lock.8.1.second.socket', join(dataDir, `${marker}.next`));
+
+    const lock = await acquire(dataDir);
+    lock.release();
+
+    expect(readdirSync(dataDir)).toEqual([]);
+  });
+
+  it('uses a socket marker even if the path is too long for a socket address', async () => {
+    const dataDir = join(createTestDir(), 'long'.repeat(30), 'name'.repeat(30));
+    const first = await acquire(dataDir);
+
+    expect(readdirSync(dataDir).some((name) => name.endsWith('.socket'))).toBe(true);
+    await expect(acquire(dataDir)).rejects.toMatchObject(lockedError);
+    first.release();
+
+    expect(readdirSync(dataDir)).toEqual([]);
+  });
+
+  it('keeps a directory with a long path open only while its socket needs it', async () => {
+    const dataDir = join(createTestDir(), 'long'.repeat(30));
+    const openFds = new Set<number>();
+    replaceBuiltin(fs, 'openSync', (original) => (...args) => {
+      const fd = original(...args);
+      if (args[0] === dataDir) openFds.add(fd);
+      return fd;
+    });
+    replaceBuiltin(fs, 'closeSync', (original) => (fd) => {
+      original(fd);
+      openFds.delete(fd);
+    });
+    const first = await acquire(dataDir);
+    expect(openFds.size).toBe(1);
+    first.release();
+    expect(openFds.size).toBe(0);
+
+    disableSockets();
+    await acquire(dataDir);
+
+    expect(openFds.size).toBe(0);
+  });
+
+  it('fails `confirm` once another process has taken over the WAL directory', async () => {
+    disableSockets();
+    const [firstDir, secondDir, walDir] = [createTestDir(), createTestDir(), createTestDir()];
+    const paused = await acquire(firstDir, { walDir });
+    paused.confirm();
+    const clock = new ManualClock();
+    await runWithClock(clock, acquire(secondDir, { walDir, clock }));
+
+    expect(() => paused.confirm()).toThrow(
+      `no longer holds the lock on the data directory ${walDir}`,
+    );
+  });
+
+  it('rejects a WAL directory that another member uses, and releases the data directory', async () => {
+    const [firstDir, secondDir, walDir] = [createTestDir(), createTestDir(), createTestDir()];
+    await acquire(firstDir, { walDir });
+
+    await expect(acquire(secondDir, { walDir })).rejects.toThrow(`${walDir} is in use by process`);
+
+    expect(readdirSync(secondDir)).toEqual([]);
+    await acquire(join(secondDir, 'itself'), { walDir: join(secondDir, 'itself') });
+  });
+});
+
+describe('compatibility with older versions that only know the PID lock', () => {
+  it('excludes an older member, and is excluded by one', async () => {
+    const dataDir = createTestDir();
+    const legacyLock = lockDirectory(dataDir, process.pid);
+
+    await expect(acquire(dataDir)).rejects.toMatchObject(lockedError);
+    legacyLock.release();
+    await acquire(dataDir);
+
+    expect(() => lockDirectory(dataDir, process.pid)).toThrow(expect.objectContaining(lockedError));
+  });
+});
+
+describe('locking a data directory on a network file system', () => {
+  function acquireFromRemoteHolder(
+    sendsHeartbeat: boolean,
+    logger = new RecordingLog(),
+  ): Promise<DirLock> {
+    const dataDir = createTestDir();
+    const marker = join(dataDir, '.corral-lock.7.1.far.beats');
+    writeFileSync(marker, '');
+    symlinkSync('.corral-lock.7.1.far.beats', join(dataDir, '.corral-lock.holder'));
+    const clock = new ManualClock();
+    let ms = 0;
+    return runWithClock(clock, acquire(dataDir, { clock, logger }), () => {
+      if (sendsHeartbeat && ms === 5_000) utimesSync(marker, 1, 1);
+      ms += 250;
+    });
+  }
+
+  it('is rejected while the holder still sends heartbeats', async () => {
+    const log = new RecordingLog();
+
+    await expect(acquireFromRemoteHolder(true, log)).rejects.toThrow(
+      'in use by process 7 in another container or on another machine',
+    );
+    expect(log.lines[0]?.message).toContain('waiting to see whether');
+  });
+
+  it('succeeds as soon as the holder’s liveness marker is removed', async () => {
+    const dataDir = createTestDir();
+    const marker = join(dataDir, '.corral-lock.7.1.far.beats');
+    symlinkSync('.corral-lock.7.1.far.beats', join(dataDir, '.corral-lock.holder'));
+    const clock = new ManualClock();
+    const first = await acquire(dataDir, { clock });
+    first.release();
+
+    writeFileSync(marker, '');
+    symlinkSync('.corral-lock.7.1.far.beats', join(dataDir, '.corral-lock.holder'));
+    const logger = new RecordingLog();
+    const second = acquire(dataDir, { clock, logger });
+    await expect.poll(() => logger.lines).toHaveLength(1);
+    rmSync(marker);
+    await clock.advance(250);
+
+    await expect(second).resolves.toBeDefined();
+  });
+
+  it('succeeds after ten seconds without a heartbeat', async () => {
+    await expect(acquireFromRemoteHolder(false)).resolves.toBeDefined();
+  });
+});

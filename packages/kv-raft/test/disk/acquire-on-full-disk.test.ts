@@ -1,0 +1,135 @@
+// Tests locking a data directory on a file system that has no room for another file.
+import fs, {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  rmSync,
+  symlinkSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
+import { join } from 'node:path';
+import { ManualClock, RecordingLog } from '@corral/kit/testing';
+import { expect, it, vi } from 'vitest';
+import { realDiskFs } from '../../src/disk/disk-fs.js';
+import { acquireDataDir } from '../../src/disk/acquire-data-dir.js';
+import { runWithClock, disableSockets } from '../support/lock-holders.js';
+import { systemError } from '../support/memory-disk.js';
+import { dataDirOptions } from '../support/storage-helpers.js';
+import { replaceBuiltin } from '../support/replace-builtin.js';
+import { createTestDir } from '../support/test-dir.js';
+
+/** Limits `dir` to its current number of files until the test ends. The test can change the returned `filesMax`. */
+function limitFileCount(dir: string): { filesMax: number } {
+  const quota = { filesMax: readdirSync(dir, { recursive: true }).length };
+  const checkQuota = (): void => {
+    if (readdirSync(dir, { recursive: true }).length < quota.filesMax) return;
+    throw systemError('ENOSPC', { kind: 'create', path: dir });
+  };
+  replaceBuiltin(fs, 'writeFileSync', (write) => (...args) => {
+    checkQuota();
+    write(...args);
+  });
+  replaceBuiltin(fs, 'symlinkSync', (link) => (...args) => {
+    checkQuota();
+    link(...args);
+  });
+  disableSockets();
+  return quota;
+}
+
+const markerName = '.corral-lock.7.1.dead.beats';
+
+/** Creates a data directory with the files that a killed member leaves behind. */
+function createKilledMemberDir(): string {
+  const dataDir = createTestDir();
+  mkdirSync(join(dataDir, 'member'));
+  writeFileSync(join(dataDir, 'member', 'reserve'), '');
+  writeFileSync(join(dataDir, markerName), '');
+  symlinkSync(markerName, join(dataDir, '.corral-lock.holder'));
+  return dataDir;
+}
+
+type StartResult = {
+  /** How many "disk is full" warnings were logged. */
+  readonly warningCount: number;
+  /** How many times the member slept for about a second before retrying. */
+  readonly retryCount: number;
+};
+
+async function startMember(
+  dataDir: string,
+  whileWaiting?: (warningCount: number) => void,
+): Promise<StartResult> {
+  const [clock, log] = [new ManualClock(), new RecordingLog()];
+  const sleep = vi.spyOn(clock, 'sleep');
+  const acquirePromise = acquireDataDir(
+    dataDirOptions(realDiskFs, { dataDir, clock, logger: log }),
+  );
+  const countWarnings = (): number =>
+    log.lines.filter(({ message }) => message.startsWith('disk is full')).length;
+  (await runWithClock(clock, acquirePromise, () => whileWaiting?.(countWarnings()))).release();
+  return {
+    warningCount: countWarnings(),
+    retryCount: sleep.mock.calls.filter(([ms]) => ms > 900).length,
+  };
+}
+
+it('restarts a killed member by freeing its stale liveness marker and the reserve', async () => {
+  const dataDir = createKilledMemberDir();
+  limitFileCount(dataDir);
+
+  expect(await startMember(dataDir)).toEqual({ warningCount: 0, retryCount: 0 });
+
+  expect(existsSync(join(dataDir, 'member', 'reserve'))).toBe(false);
+});
+
+it.each([
+  ['killed', []],
+  ['stopped', ['.corral-lock.holder', markerName]],
+])('waits for space if a %s member has no reserve', async (_scenario, missing) => {
+  const dataDir = createKilledMemberDir();
+  for (const name of [join('member', 'reserve'), ...missing]) rmSync(join(dataDir, name));
+  const quota = limitFileCount(dataDir);
+  let polls = 0;
+
+  const { warningCount, retryCount } = await startMember(dataDir, (warningsSoFar) => {
+    quota.filesMax = (polls += warningsSoFar) < 20 ? 1 : Infinity;
+  });
+
+  expect(warningCount).toBe(1);
+  expect(retryCount).toBeGreaterThan(0);
+});
+
+it('does not remove the liveness marker of a live member', async () => {
+  const dataDir = createKilledMemberDir();
+  limitFileCount(dataDir);
+  let mtime = 0;
+
+  const startPromise = startMember(dataDir, () =>
+    utimesSync(join(dataDir, markerName), 1, (mtime += 1)),
+  );
+
+  await expect(startPromise).rejects.toThrow('in use by process 7 in another container');
+  expect(existsSync(join(dataDir, markerName))).toBe(true);
+});
+
+it('rejects a new member when the disk is full', async () => {
+  const dataDir = createTestDir();
+  limitFileCount(dataDir);
+
+  await expect(startMember(dataDir)).rejects.toThrow(
+    `cannot write to data directory ${dataDir}: ENOSPC`,
+  );
+});
+
+it('rejects an existing member on any error other than a full disk', async () => {
+  const dataDir = createKilledMemberDir();
+  replaceBuiltin(fs, 'symlinkSync', () => (_target, path) => {
+    throw systemError('EIO', { kind: 'create', path: String(path) });
+  });
+
+  await expect(startMember(dataDir)).rejects.toThrow(
+    `cannot write to data directory ${dataDir}: EIO`,
+  );
+});
