@@ -157,7 +157,7 @@ describe.each(runtimes)('%s nodes', (runtime) => {
       await using world = await World.share(usual(runtime));
       using tree = new TreeCopy();
       const component = findComponent('discovery-service');
-      const file = 'packages/discovery-service/src/service.ts';
+      const file = 'packages/discovery-service/src/routes.ts';
       tree.edit(file, "healthy ? 'OK'", "healthy ? 'changed'");
       const { text } = await buildComponent(component, tree.folder);
       const health = async (): Promise<string> => {

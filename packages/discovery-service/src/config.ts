@@ -9,7 +9,7 @@ import {
   readPemFile,
   unbracketHost,
 } from '@corral/kit';
-import { DiscoveryServiceError } from './backing.js';
+import { DiscoveryServiceError } from './backing-store.js';
 import { isToken } from './tokens.js';
 
 export type ListenAddress = { readonly host: string; readonly port: number };

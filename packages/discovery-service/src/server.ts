@@ -5,9 +5,9 @@ import { bracketHost, errorMessage, systemErrorCode, acceptRawRequestLines } fro
 import type { AddressInfo } from 'node:net';
 import type { Clock, Logger, Prng } from '@corral/kit';
 import { startEmbeddedStore } from '@corral/kv-raft';
-import { BackingStore, DiscoveryServiceError } from './backing.js';
-import { createService, issueNamedToken } from './service.js';
-import type { ServiceOptions } from './service.js';
+import { BackingStore, DiscoveryServiceError } from './backing-store.js';
+import { createService, issueNamedToken } from './routes.js';
+import type { ServiceOptions } from './routes.js';
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 
 export type DiscoveryServiceOptions = {

@@ -6,7 +6,7 @@ import type { IncomingHttpHeaders, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { FastPathParser, passToNodeServer } from '@corral/kit';
 import type { ConnectionTracker } from '@corral/kit';
-import type { ResponseHead, ResponseChunk } from './answer-reader.js';
+import type { ResponseHead, ResponseChunk } from './response-parser.js';
 
 export type BufferedRequest = {
   readonly method: string;

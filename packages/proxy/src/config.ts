@@ -19,7 +19,7 @@ import type {
   FlagsResult,
   Program,
 } from '@corral/server-kit';
-import { peersFile } from './directory.js';
+import { peersFile } from './member-directory.js';
 import { proxyFlags, readProxySettings } from './flags.js';
 
 type Row = readonly [name: string, kind: FlagKind, fallback: string, help: string];

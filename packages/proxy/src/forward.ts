@@ -5,12 +5,12 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { pathForLog } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
-import { hopByHopHeaders, mayBeUnknownPath, parseConnectionHeader } from './answer-reader.js';
-import type { ResponseChunk } from './answer-reader.js';
+import { hopByHopHeaders, mayBeUnknownPath, parseConnectionHeader } from './response-parser.js';
+import type { ResponseChunk } from './response-parser.js';
 import type { Client, BufferedRequest } from './client.js';
 import type { Endpoints } from './endpoints.js';
-import type { ResponseListener, MemberConnection, ConnectionPool } from './member-connections.js';
-import type { MemberProber } from './probes.js';
+import type { ResponseListener, MemberConnection, ConnectionPool } from './connection-pool.js';
+import type { MemberProber } from './member-prober.js';
 import type { ProxyMetrics, RequestLine } from './proxy-metrics.js';
 
 export type ForwardOptions = {

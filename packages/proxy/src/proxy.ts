@@ -22,12 +22,12 @@ import type { Clock, DialOptions, Logger, Prng, TlsFiles } from '@corral/kit';
 import { readBody } from '@corral/server-kit';
 import { NodeClient, FastPathClient } from './client.js';
 import type { Client, FastPathService } from './client.js';
-import { MemberDirectory, ProxyError } from './directory.js';
+import { MemberDirectory, ProxyError } from './member-directory.js';
 import { Endpoints } from './endpoints.js';
 import { forward, sendError } from './forward.js';
 import type { ForwardOptions } from './forward.js';
-import { ConnectionPool } from './member-connections.js';
-import { MemberProber } from './probes.js';
+import { ConnectionPool } from './connection-pool.js';
+import { MemberProber } from './member-prober.js';
 import { ProxyMetrics } from './proxy-metrics.js';
 import { serializeRequestHead, tunnelToMember } from './tunnel.js';
 

@@ -6,7 +6,7 @@ import type { Socket } from 'node:net';
 import { resetConnection } from '@corral/kit';
 import { markFailed } from './forward.js';
 import type { ForwardOptions } from './forward.js';
-import { dial } from './member-connections.js';
+import { dial } from './connection-pool.js';
 import type { RequestLine } from './proxy-metrics.js';
 
 /**

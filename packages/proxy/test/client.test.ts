@@ -8,7 +8,7 @@ import type { Socket } from 'node:net';
 import { TlsFiles, seededPrng, silentLogger, systemClock } from '@corral/kit';
 import { createTestAuthority, hasOpenssl } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { RawClient } from './support/client.js';
+import { RawClient } from './support/raw-client.js';
 import {
   sendRequest,
   readAll,
@@ -18,7 +18,7 @@ import {
   startRawMember,
   makeTestDir,
   waitUntil,
-} from './support/world.js';
+} from './support/fixture.js';
 
 /** Normalizes a response for comparison, ignoring the order and case of headers and the Date header. */
 function normalizeResponse(response: string): readonly string[] {

@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { readProxyConfig } from '../src/config.js';
-import { makeTestDir } from './support/world.js';
+import { makeTestDir } from './support/fixture.js';
 
 const clusterFlags = ['-initial-cluster', 'n1=http://127.0.0.1:1'];
 

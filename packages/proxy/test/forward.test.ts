@@ -12,7 +12,7 @@ import {
   startProxyFor,
   startRawMember,
   waitUntil,
-} from './support/world.js';
+} from './support/fixture.js';
 
 describe('forwarding a request', () => {
   it('passes the request to the member unchanged, except for hop-by-hop headers', async () => {

@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { ManualClock, RecordingLog, refusingUrl } from '@corral/kit/testing';
 import { systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
-import { ProxyError } from '../src/directory.js';
+import { ProxyError } from '../src/member-directory.js';
 import {
   sendRequest,
   toMemberInfo,
@@ -17,7 +17,7 @@ import {
   startTestProxy,
   startRawMember,
   waitUntil,
-} from './support/world.js';
+} from './support/fixture.js';
 
 describe('client limit', () => {
   it('evicts the oldest idle connections, keeps a watch open, and serves new requests', async () => {

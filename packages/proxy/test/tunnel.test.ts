@@ -7,7 +7,7 @@ import { TlsFiles, silentLogger, systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import { createTestAuthority, hasOpenssl, refusingUrl } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { RawClient } from './support/client.js';
+import { RawClient } from './support/raw-client.js';
 import {
   sendRequest,
   startNamedMember,
@@ -15,7 +15,7 @@ import {
   startRawMember,
   makeTestDir,
   waitUntil,
-} from './support/world.js';
+} from './support/fixture.js';
 
 const preface = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n';
 

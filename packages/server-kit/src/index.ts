@@ -2,8 +2,8 @@
 // they can be loaded lazily.
 export { readBody } from './body.js';
 export { BootstrapError } from './bootstrap-error.js';
-export { Refused, findConfigFile, peekFlag, flagVerificationError } from './collect.js';
-export type { CollectedFlags, ConfigFile, Environment, FlagValue } from './collect.js';
+export { Refused, findConfigFile, peekFlag, flagVerificationError } from './collect-flags.js';
+export type { CollectedFlags, ConfigFile, Environment, FlagValue } from './collect-flags.js';
 export type { ServerContext } from './context.js';
 export {
   discoveryOptions,
@@ -49,7 +49,7 @@ export {
   type CollectedFlags as Collected,
   /** @deprecated Use `FlagValue`. */
   type FlagValue as Given,
-} from './collect.js';
+} from './collect-flags.js';
 export {
   /** @deprecated Use `lookUpInitialCluster`. */
   lookUpInitialCluster as initialClusterOf,

@@ -1,8 +1,8 @@
 // Converts the command line and environment into a frozen configuration, or into the output and
 // exit code with which the process should end.
 import { parseGoBoolean } from '@corral/kit';
-import { Refused, collectFlags } from './collect.js';
-import type { CollectedFlags, ConfigFile, Environment } from './collect.js';
+import { Refused, collectFlags } from './collect-flags.js';
+import type { CollectedFlags, ConfigFile, Environment } from './collect-flags.js';
 import { flagToEnvVar } from './program.js';
 import type { Program } from './program.js';
 

@@ -2,8 +2,8 @@
 // flag that a program does not have reads as empty.
 import { parseGoBoolean, parseGoUnsigned } from '@corral/kit';
 import type { LogLevel } from '@corral/kit';
-import { Refused, flagVerificationError } from './collect.js';
-import type { CollectedFlags } from './collect.js';
+import { Refused, flagVerificationError } from './collect-flags.js';
+import type { CollectedFlags } from './collect-flags.js';
 import { parsePackageLevels } from './log-levels.js';
 import type { Program } from './program.js';
 import {

@@ -2,7 +2,7 @@
 // do not match them (etcd 2.3 documentation, security.md; etcdmain/etcd.go).
 import { parseGoBoolean } from '@corral/kit';
 import type { TlsFileNames, TlsProtocol } from '@corral/kit';
-import { Refused } from './collect.js';
+import { Refused } from './collect-flags.js';
 
 export type TlsSide = 'client' | 'peer';
 

@@ -6,9 +6,9 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import type { Client } from '../src/client.js';
 import { Endpoints } from '../src/endpoints.js';
 import { forward } from '../src/forward.js';
-import { ConnectionPool } from '../src/member-connections.js';
+import { ConnectionPool } from '../src/connection-pool.js';
 import { ProxyMetrics } from '../src/proxy-metrics.js';
-import { startRawMember, waitUntil } from './support/world.js';
+import { startRawMember, waitUntil } from './support/fixture.js';
 
 /** Sends a request for each path within one event-loop iteration. */
 function sendBatch(url: string, paths: readonly string[], method = 'GET', headers = {}) {

@@ -3,8 +3,8 @@ import { chmodSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync
 import { join } from 'node:path';
 import { ManualClock, RecordingLog, refusingUrl } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { MemberDirectory, ProxyError } from '../src/directory.js';
-import type { MemberDirectoryOptions } from '../src/directory.js';
+import { MemberDirectory, ProxyError } from '../src/member-directory.js';
+import type { MemberDirectoryOptions } from '../src/member-directory.js';
 import { Endpoints } from '../src/endpoints.js';
 import {
   toMemberInfo,
@@ -13,7 +13,7 @@ import {
   startRawMember,
   makeTestDir,
   waitUntil,
-} from './support/world.js';
+} from './support/fixture.js';
 
 type Fixture = {
   readonly directory: MemberDirectory;

@@ -10,7 +10,7 @@ import {
   register,
   startService,
   makeTestDir,
-} from './support/world.js';
+} from './support/fixture.js';
 
 /** Tests that need only their own token share this service. */
 let url: string;

@@ -10,8 +10,8 @@ import {
   register,
   startService,
   waitUntil,
-} from './support/world.js';
-import type { FakeStore } from './support/world.js';
+} from './support/fixture.js';
+import type { FakeStore } from './support/fixture.js';
 
 const token = 'a'.repeat(32);
 

@@ -2,12 +2,12 @@
 // only after it starts, and its exit closes all its connections. A "serving" result therefore stays
 // valid for as long as the probe's connection stays open.
 import { memberProbePath, parseMemberProbe } from '@corral/kit';
-import { ConnectionPool } from './member-connections.js';
+import { ConnectionPool } from './connection-pool.js';
 import type {
   ResponseListener,
   MemberConnection,
   ConnectionPoolOptions,
-} from './member-connections.js';
+} from './connection-pool.js';
 
 const probeTimeoutMs = 1_000;
 /** The interval between probes of a member that is not serving. */

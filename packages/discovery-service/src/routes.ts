@@ -4,8 +4,8 @@ import fastify from 'fastify';
 import type { FastifyError, FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { noSchemaController } from '@corral/kit';
 import type { Clock } from '@corral/kit';
-import { DiscoveryServiceError } from './backing.js';
-import type { BackingStore } from './backing.js';
+import { DiscoveryServiceError } from './backing-store.js';
+import type { BackingStore } from './backing-store.js';
 import { renderTokenPage } from './token-page.js';
 import {
   isMemberId,

@@ -1,7 +1,7 @@
 // Tests that the parser finds the end of a response, however its bytes are split.
 import { seededPrng } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
-import { ResponseParser } from '../src/answer-reader.js';
+import { ResponseParser } from '../src/response-parser.js';
 
 const responses = {
   counted: ['HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nhello', 'hello'],

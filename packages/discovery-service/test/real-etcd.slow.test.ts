@@ -10,7 +10,13 @@ import { text } from 'node:stream/consumers';
 import { poll, systemClock } from '@corral/kit';
 import { freePorts, createTestAuthority, hasOpenssl } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { sendRequest, createToken, register, startService, makeTestDir } from './support/world.js';
+import {
+  sendRequest,
+  createToken,
+  register,
+  startService,
+  makeTestDir,
+} from './support/fixture.js';
 
 const etcd = '/usr/bin/etcd';
 const hasEtcd = existsSync(etcd);

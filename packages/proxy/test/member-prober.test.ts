@@ -2,8 +2,8 @@
 // serving.
 import type { Socket } from 'node:net';
 import { expect, it } from 'vitest';
-import { RawClient } from './support/client.js';
-import { sendRequest, startProxyFor, startRawMember } from './support/world.js';
+import { RawClient } from './support/raw-client.js';
+import { sendRequest, startProxyFor, startRawMember } from './support/fixture.js';
 
 const okResponse = (body: string): string =>
   `HTTP/1.1 200 OK\r\nContent-Length: ${body.length}\r\n\r\n${body}`;

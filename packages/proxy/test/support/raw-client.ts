@@ -2,7 +2,7 @@
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
 import { onTestFinished } from 'vitest';
-import { waitUntil } from './world.js';
+import { waitUntil } from './fixture.js';
 
 export class RawClient {
   readonly socket: Socket;

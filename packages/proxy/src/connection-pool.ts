@@ -7,8 +7,8 @@ import type { Socket } from 'node:net';
 import { connect as tlsConnect } from 'node:tls';
 import { errorMessage, serverIdentityOptions, unbracketHost } from '@corral/kit';
 import type { Clock, DialOptions, Timer } from '@corral/kit';
-import { ResponseParser } from './answer-reader.js';
-import type { ResponseChunk } from './answer-reader.js';
+import { ResponseParser } from './response-parser.js';
+import type { ResponseChunk } from './response-parser.js';
 
 /** Receives the response to one request. */
 export interface ResponseListener {

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { systemClock, poll } from '@corral/kit';
 import { refusingUrl } from '@corral/kit/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { sendRequest, openRequest } from './support/world.js';
+import { sendRequest, openRequest } from './support/fixture.js';
 
 const [realEtcd, realEtcdctl] = ['/usr/bin/etcd', '/usr/bin/etcdctl'];
 const ourEtcd = join(import.meta.dirname, '../../../node_modules/.bin/etcd2');
