@@ -16,25 +16,31 @@ export type {
 } from './history/history.js';
 
 // Checkers
-export { checkHistory } from './judges/check.js';
-export type { CheckOptions, Linearizable, Undecided, Verdict, Violation } from './judges/check.js';
-export type { Committed } from './judges/compile.js';
+export { checkHistory } from './checkers/check.js';
+export type {
+  CheckOptions,
+  Linearizable,
+  Undecided,
+  Verdict,
+  Violation,
+} from './checkers/check.js';
+export type { Committed } from './checkers/compile.js';
 export { acknowledgedChanges, lostWrites, writeGaps } from './history/writes.js';
 export type { WriteGap } from './history/writes.js';
-export { checkWatch } from './judges/watch.js';
-export type { WatchOptions, WatchVerdict } from './judges/watch.js';
-export { checkLocks } from './judges/locks.js';
-export type { LockVerdict } from './judges/locks.js';
+export { checkWatch } from './checkers/watch.js';
+export type { WatchOptions, WatchVerdict } from './checkers/watch.js';
+export { checkLocks } from './checkers/locks.js';
+export type { LockVerdict } from './checkers/locks.js';
 
 // History file formats
-export { HistoryFormatError, HistoryReader, readHistory, writeHistory } from './files/ndjson.js';
-export type { HistoryFile, HistoryMetadata } from './files/ndjson.js';
-export { jepsenRegister, readJepsen, writeJepsen } from './files/jepsen.js';
+export { HistoryFormatError, HistoryReader, readHistory, writeHistory } from './formats/ndjson.js';
+export type { HistoryFile, HistoryMetadata } from './formats/ndjson.js';
+export { jepsenRegister, readJepsen, writeJepsen } from './formats/jepsen.js';
 
 // HTML visualization
-export { escapeHtml } from './picture/escape.js';
-export { htmlPage } from './picture/html.js';
-export { renderHistory } from './picture/page.js';
+export { escapeHtml } from './visualization/escape.js';
+export { htmlPage } from './visualization/html.js';
+export { renderHistory } from './visualization/page.js';
 
 // Deprecated aliases for names that earlier releases exported.
 export type {
@@ -52,4 +58,4 @@ export {
 export type {
   /** @deprecated Use `HistoryMetadata`. */
   HistoryMetadata as Meta,
-} from './files/ndjson.js';
+} from './formats/ndjson.js';

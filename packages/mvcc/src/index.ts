@@ -54,7 +54,7 @@ export type {
 // The state machine
 export { MvccStore } from './mvcc-store.js';
 export type { SnapshotInProgress } from './mvcc-store.js';
-export type { Lease } from './keyspace/lease-book.js';
+export type { Lease } from './keyspace/lease-table.js';
 export type { WatchOptions } from './watch/watch-filter.js';
 export type { WatchListener, WatchReadResult, Watcher } from './watch/watch-hub.js';
 export { MvccSnapshotError, errorResult } from './requests/errors.js';

@@ -1,21 +1,21 @@
 // The v3 store as a deterministic state machine: requests from the log go in, and responses and
 // events come out. It uses no clock, randomness or promises.
-import { deleteKeys, revokeLease, putKey, validatePut } from './keyspace/changes.js';
+import { deleteKeys, revokeLease, putKey, validatePut } from './keyspace/writes.js';
 import { contentHash } from './snapshot/content-hash.js';
 import type { Result } from './requests/errors.js';
 import { errorResult } from './requests/errors.js';
 import { keyRange } from './requests/key-range.js';
-import { importKeyspace } from './snapshot/foreign-content.js';
-import type { ImportedContent } from './snapshot/foreign-content.js';
+import { importKeyspace } from './snapshot/import.js';
+import type { ImportedContent } from './snapshot/import.js';
 import { Keyspace } from './keyspace/keyspace.js';
-import type { Lease } from './keyspace/lease-book.js';
+import type { Lease } from './keyspace/lease-table.js';
 import {
   StepBudget,
   runToCompletion,
   withCompactionHeld,
   defaultStepsMax,
-} from './keyspace/pace.js';
-import type { Incremental } from './keyspace/pace.js';
+} from './keyspace/incremental.js';
+import type { Incremental } from './keyspace/incremental.js';
 import { rangeInParts, readRange } from './keyspace/range.js';
 import { readTxnInParts } from './keyspace/read-txn.js';
 import type {
@@ -34,7 +34,7 @@ import type {
 } from './requests/requests.js';
 import { readSnapshot } from './snapshot/snapshot-reader.js';
 import { SnapshotWriter } from './snapshot/snapshot-writer.js';
-import { listVersions } from './snapshot/versions.js';
+import { listVersions } from './snapshot/list-versions.js';
 import {
   isReadOnly,
   isShortTxn,

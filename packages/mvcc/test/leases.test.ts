@@ -2,7 +2,7 @@
 import { MvccStore } from '@corral/mvcc';
 import { expect, it } from 'vitest';
 import { deleteRange, put, range } from './support/requests.js';
-import { watch } from './support/told.js';
+import { watch } from './support/recorded-watch.js';
 
 function storeWithLeases(...ids: bigint[]): MvccStore {
   const store = new MvccStore();

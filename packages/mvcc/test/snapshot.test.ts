@@ -3,7 +3,7 @@ import { MvccSnapshotError, MvccStore } from '@corral/mvcc';
 import type { KeyValue } from '@corral/mvcc';
 import { describe, expect, it } from 'vitest';
 import { deleteRange, put, range } from './support/requests.js';
-import { watch } from './support/told.js';
+import { watch } from './support/recorded-watch.js';
 
 function createFilledStore(): MvccStore {
   const store = new MvccStore();

@@ -7,7 +7,7 @@ import { NaiveStore } from '@corral/mvcc/testing';
 import { MvccStore, checkTxn } from '@corral/mvcc';
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { CheckedWatcher } from './model/watched.js';
+import { CheckedWatcher } from './model/checked-watcher.js';
 import * as arbitrary from './support/arbitraries.js';
 import { range } from './support/requests.js';
 

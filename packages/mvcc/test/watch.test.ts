@@ -3,7 +3,7 @@ import type { WatchReadResult } from '@corral/mvcc';
 import { MvccStore, checkWatch } from '@corral/mvcc';
 import { expect, it } from 'vitest';
 import { deleteRange, put, txn } from './support/requests.js';
-import { formatEvents, watch } from './support/told.js';
+import { formatEvents, watch } from './support/recorded-watch.js';
 
 const formatReadResult = (result: WatchReadResult): string =>
   result.kind === 'events' ? formatEvents(result.events) : `compacted ${result.compactRevision}`;

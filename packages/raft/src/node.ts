@@ -18,7 +18,7 @@ import type {
   SnapshotMeta,
   Term,
 } from './messages.js';
-import { isWellFormed } from './message-check.js';
+import { isWellFormed } from './message-validation.js';
 import type { AcceptedProposal, Ready, Rejection, Role, SoftState, Status } from './ready.js';
 
 /** Tracks what a Ready asked the host to persist, until it is durable. */

@@ -14,7 +14,7 @@ import {
   filterByKind,
   preVoteReply,
   createStableLeader,
-} from './support/bench.js';
+} from './support/harness.js';
 
 describe('fast failover', () => {
   const random = { next: () => 0.5 };

@@ -13,7 +13,7 @@ import {
   filterByKind,
   preVoteReply,
   createStableLeader,
-} from './support/bench.js';
+} from './support/harness.js';
 
 describe('3.10 leadership transfer', () => {
   it('sends timeoutNow immediately to an up-to-date target', () => {

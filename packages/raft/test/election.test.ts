@@ -7,7 +7,7 @@ import {
   heartbeat,
   filterByKind,
   createStableLeader,
-} from './support/bench.js';
+} from './support/harness.js';
 
 function lastWakeToken(harness: Harness): number {
   return harness.readys.findLast(({ wake }) => wake !== undefined)!.wake!.token;

@@ -2,7 +2,7 @@
 // accurate too.
 import { describe, expect, it } from 'vitest';
 import type { Message } from '../src/index.js';
-import { Harness, append, heartbeat } from './support/bench.js';
+import { Harness, append, heartbeat } from './support/harness.js';
 
 /** Creates a follower with entries 1 to 5 compacted, entries 6 and 7 in its log, and commit index 6. */
 function createCompactedFollower(): Harness {

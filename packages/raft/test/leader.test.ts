@@ -10,7 +10,7 @@ import {
   heartbeatReply,
   filterByKind,
   createStableLeader,
-} from './support/bench.js';
+} from './support/harness.js';
 
 const fourVoters = ['a', 'b', 'c', 'd'];
 

@@ -9,8 +9,8 @@ import {
   heartbeatReply,
   filterByKind,
   createStableLeader,
-} from './support/bench.js';
-import type { HarnessOptions } from './support/bench.js';
+} from './support/harness.js';
+import type { HarnessOptions } from './support/harness.js';
 
 /** Creates leader "a" with the given voters and learner "l". All of its entries are committed. */
 function createLeaderWithLearner(

@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Log } from '../src/log.js';
 import type { Entry } from '../src/index.js';
-import { entry } from './support/bench.js';
+import { entry } from './support/harness.js';
 
 /** Keeps every entry from index 1. Compaction only moves `first`. */
 class Model {

@@ -2,7 +2,7 @@
 // log.property.test.ts.
 import { describe, expect, it } from 'vitest';
 import { Log, entryBytes } from '../src/log.js';
-import { membershipChange, entry } from './support/bench.js';
+import { membershipChange, entry } from './support/harness.js';
 
 const entries = (from: number, to: number) =>
   Array.from({ length: to - from + 1 }, (_, i) => entry(from + i, 1, new Uint8Array(10)));

@@ -14,7 +14,7 @@ import {
   heartbeat,
   filterByKind,
   createStableLeader,
-} from './support/bench.js';
+} from './support/harness.js';
 
 const voters = ['a', 'b', 'c'];
 

@@ -11,7 +11,7 @@ import {
   voteReply,
   heartbeat,
   filterByKind,
-} from './support/bench.js';
+} from './support/harness.js';
 import type { Message } from '../src/index.js';
 
 const staleMessages: readonly Message[] = [

@@ -8,7 +8,7 @@ import {
   heartbeatReply,
   filterByKind,
   createStableLeader,
-} from './support/bench.js';
+} from './support/harness.js';
 
 /** Returns the latest read round in the heartbeats of `sent`. */
 function latestReadRound(sent: Parameters<typeof filterByKind>[0]): number {

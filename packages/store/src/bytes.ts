@@ -2,9 +2,9 @@
 // byte, least significant first, up to 2^53 - 1), numbers are 8-byte little-endian floats, and IDs
 // have 64 bits. Strings are length-prefixed, in UTF-8 or, if the string holds arbitrary bytes, in
 // latin1.
-import { readUtf8, utf8LengthMax, writeUtf8 } from './utf8.js';
+import { readUtf8, utf8LengthMax, writeUtf8 } from './encoding/utf8.js';
 
-export { ChunkSource } from './chunk-source.js';
+export { ChunkSource } from './encoding/chunk-source.js';
 
 const initialCapacity = 4096;
 /** A buffer that has grown beyond this size for one huge value is released by `clear`. */

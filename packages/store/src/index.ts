@@ -12,21 +12,21 @@ export type {
   WatchResult,
   Watcher,
 } from './store.js';
-export type { Listing, ListingPart } from './listing.js';
+export type { Listing, ListingPart } from './tree/listing.js';
 export type { StoreStats } from './store-stats.js';
 export type { PlainContent, PlainNode } from './plain-content.js';
 
 // Commands and their results
-export type { Command, CommandResult } from './commands.js';
-export type { WriteCommand } from './writes.js';
-export type { Action, Event, NodeView } from './event.js';
+export type { Command, CommandResult } from './commands/commands.js';
+export type { WriteCommand } from './commands/writes.js';
+export type { Action, Event, NodeView } from './tree/event.js';
 
 // Errors
-export { StoreSnapshotError, storeErrorMessages } from './errors.js';
-export type { StoreError, StoreErrorCode, StoreSnapshotErrorCode } from './errors.js';
+export { StoreSnapshotError, storeErrorMessages } from './commands/errors.js';
+export type { StoreError, StoreErrorCode, StoreSnapshotErrorCode } from './commands/errors.js';
 
 // Path normalization
-export { cleanPath } from './path.js';
+export { cleanPath } from './tree/path.js';
 
 // Deprecated aliases for names that earlier releases exported.
 export type {

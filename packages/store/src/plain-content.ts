@@ -1,14 +1,14 @@
 // Imports content from another program. Converts plain nodes and events into the store's data
 // structures, preserving their indexes and expirations.
-import type { Event } from './event.js';
-import { EventHistory } from './event-history.js';
-import { fullKeyOf } from './node.js';
-import type { NodeContent, TreeNode } from './node.js';
-import { cleanPath, baseName, parentPath } from './path.js';
+import type { Event } from './tree/event.js';
+import { EventHistory } from './watch/event-history.js';
+import { fullKeyOf } from './tree/node.js';
+import type { NodeContent, TreeNode } from './tree/node.js';
+import { cleanPath, baseName, parentPath } from './tree/path.js';
 import type { ContentOptions, StoreContent } from './snapshot-reader.js';
 import { newCounters } from './store-stats.js';
 import type { Counters } from './store-stats.js';
-import { Tree } from './tree.js';
+import { Tree } from './tree/tree.js';
 
 export type PlainNode = NodeContent & { readonly path: string };
 

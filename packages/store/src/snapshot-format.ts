@@ -1,12 +1,12 @@
 // Encodes and decodes the records of a snapshot. ../FORMAT.md describes the layout. Any change to
 // it requires a new version number.
 import type { ByteReader, ByteWriter } from './bytes.js';
-import type { Action, Event, NodeView } from './event.js';
-import type { HistoryRecord } from './event-history.js';
+import type { Action, Event, NodeView } from './tree/event.js';
+import type { HistoryRecord } from './watch/event-history.js';
 import type { Counters } from './store-stats.js';
 import { counterNames, newCounters } from './store-stats.js';
-import type { NodeContent } from './node.js';
-import { RemovedNames } from './removed-names.js';
+import type { NodeContent } from './tree/node.js';
+import { RemovedNames } from './tree/removed-names.js';
 
 /** The magic bytes "CORRALST", followed by the version. */
 export const preamble: readonly number[] = [0x43, 0x4f, 0x52, 0x52, 0x41, 0x4c, 0x53, 0x54, 1];

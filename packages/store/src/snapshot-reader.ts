@@ -2,12 +2,12 @@
 // checksums, tree structure, history continuity, and the end record with its counts. Any problem
 // throws a `StoreSnapshotError` and leaves the existing store untouched.
 import { ByteReader } from './bytes.js';
-import { ChunkSource } from './chunk-source.js';
-import { crc32 } from './crc32.js';
-import { StoreSnapshotError } from './errors.js';
-import type { HistoryRecord } from './event-history.js';
-import { EventHistory } from './event-history.js';
-import type { TreeNode } from './node.js';
+import { ChunkSource } from './encoding/chunk-source.js';
+import { crc32 } from './encoding/crc32.js';
+import { StoreSnapshotError } from './commands/errors.js';
+import type { HistoryRecord } from './watch/event-history.js';
+import { EventHistory } from './watch/event-history.js';
+import type { TreeNode } from './tree/node.js';
 import type { DirectoryMove, HeadRecord } from './snapshot-format.js';
 import {
   frameHeaderBytes,
@@ -20,7 +20,7 @@ import {
   recordTag,
 } from './snapshot-format.js';
 import type { Counters } from './store-stats.js';
-import { Tree } from './tree.js';
+import { Tree } from './tree/tree.js';
 
 export type StoreContent = {
   readonly index: number;

@@ -2,10 +2,10 @@
 // existed at the start is written exactly once. A read view (see read-views.ts) hides later
 // changes.
 import { ByteWriter } from './bytes.js';
-import { crc32 } from './crc32.js';
-import type { HistoryRecord } from './event-history.js';
-import type { TreeNode } from './node.js';
-import { depthOf } from './node.js';
+import { crc32 } from './encoding/crc32.js';
+import type { HistoryRecord } from './watch/event-history.js';
+import type { TreeNode } from './tree/node.js';
+import { depthOf } from './tree/node.js';
 import type { DirectoryMove, HeadRecord } from './snapshot-format.js';
 import {
   frameHeaderBytes,
@@ -16,8 +16,8 @@ import {
   writeMove,
   writeNode,
 } from './snapshot-format.js';
-import type { ReadView } from './pictures.js';
-import type { Tree } from './tree.js';
+import type { ReadView } from './tree/read-views.js';
+import type { Tree } from './tree/tree.js';
 
 /** Skipping a node counts as this many bytes of work. */
 const bytesPerSkip = 8;

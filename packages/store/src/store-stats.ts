@@ -1,5 +1,5 @@
 // Success and failure counters for each operation, as etcd reports them at /v2/stats/store.
-import type { WriteCommand } from './writes.js';
+import type { WriteCommand } from './commands/writes.js';
 
 export type StoreStats = {
   readonly getsSuccess: number;

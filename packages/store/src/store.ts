@@ -1,16 +1,16 @@
 // The v2 key tree as a deterministic state machine. Each successful command produces one event and
 // takes one index. The store uses no clock, randomness or promises. The command semantics are in
 // writes.ts, and the watch semantics in watch-hub.ts.
-import type { CommandResult } from './commands.js';
-import { contentHash } from './content-hash.js';
-import type { StoreError, StoreErrorCode } from './errors.js';
-import { StoreSnapshotError } from './errors.js';
-import type { Event, NodeView } from './event.js';
-import { EventHistory } from './event-history.js';
-import { TreeListing } from './listing.js';
-import type { Listing } from './listing.js';
-import type { TreeNode } from './node.js';
-import { cleanPath } from './path.js';
+import type { CommandResult } from './commands/commands.js';
+import { contentHash } from './tree/content-hash.js';
+import type { StoreError, StoreErrorCode } from './commands/errors.js';
+import { StoreSnapshotError } from './commands/errors.js';
+import type { Event, NodeView } from './tree/event.js';
+import { EventHistory } from './watch/event-history.js';
+import { TreeListing } from './tree/listing.js';
+import type { Listing } from './tree/listing.js';
+import type { TreeNode } from './tree/node.js';
+import { cleanPath } from './tree/path.js';
 import { importContent, exportNodes } from './plain-content.js';
 import type { PlainContent, PlainNode } from './plain-content.js';
 import { readSnapshot } from './snapshot-reader.js';
@@ -18,12 +18,12 @@ import type { ContentOptions, StoreContent } from './snapshot-reader.js';
 import { SnapshotWriter } from './snapshot-writer.js';
 import type { Counters, StoreStats } from './store-stats.js';
 import { countWrite, newCounters } from './store-stats.js';
-import { Tree } from './tree.js';
-import { toNodeViewWithChildren, toNodeView } from './views.js';
-import type { EventListener } from './watch-hub.js';
-import { HubWatcher, WatchHub, matchesRecord } from './watch-hub.js';
-import type { Change, WriteCommand } from './writes.js';
-import { expireNode, write } from './writes.js';
+import { Tree } from './tree/tree.js';
+import { toNodeViewWithChildren, toNodeView } from './tree/node-views.js';
+import type { EventListener } from './watch/watch-hub.js';
+import { HubWatcher, WatchHub, matchesRecord } from './watch/watch-hub.js';
+import type { Change, WriteCommand } from './commands/writes.js';
+import { expireNode, write } from './commands/writes.js';
 
 export type StoreOptions = {
   /** Directories that always exist and cannot be modified themselves, such as "/0" and "/1". */

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { ByteReader, ByteWriter } from '../src/bytes.js';
-import { crc32 } from '../src/crc32.js';
+import { crc32 } from '../src/encoding/crc32.js';
 
 function fail(reason: string): never {
   throw new Error(reason);

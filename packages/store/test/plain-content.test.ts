@@ -2,7 +2,7 @@
 import { Store } from '@corral/store';
 import type { Event, PlainContent, PlainNode } from '@corral/store';
 import { describe, expect, it } from 'vitest';
-import { set } from './commands.js';
+import { set } from './support/commands.js';
 
 function plainNode(
   path: string,

@@ -1,8 +1,15 @@
 import { Store, StoreSnapshotError } from '@corral/store';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { crc32 } from '../src/crc32.js';
-import { remove, drainSnapshot, set, setDirectory, takeSnapshot, update } from './commands.js';
+import { crc32 } from '../src/encoding/crc32.js';
+import {
+  remove,
+  drainSnapshot,
+  set,
+  setDirectory,
+  takeSnapshot,
+  update,
+} from './support/commands.js';
 
 const namespaces = ['/0', '/1'];
 

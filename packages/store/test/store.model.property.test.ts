@@ -6,7 +6,7 @@ import { Store } from '@corral/store';
 import type { Event, Listing, NodeView, WriteCommand } from '@corral/store';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { takeSnapshot } from './commands.js';
+import { takeSnapshot } from './support/commands.js';
 import { NaiveStore } from './model/naive-store.js';
 import type { NaiveResult, NaiveWatcher } from './model/naive-store.js';
 

@@ -1,6 +1,6 @@
 import { Store, cleanPath, storeErrorMessages } from '@corral/store';
 import { describe, expect, it } from 'vitest';
-import { remove, set, setDirectory, takeSnapshot, update } from './commands.js';
+import { remove, set, setDirectory, takeSnapshot, update } from './support/commands.js';
 
 const flatOptions = { recursive: false, sorted: true };
 const recursiveOptions = { recursive: true, sorted: true };

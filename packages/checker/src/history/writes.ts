@@ -1,7 +1,7 @@
 // Analyzes acknowledged writes: which ones the final state contradicts, how long no write
 // succeeded, and which changes watchers must have seen.
 import type { Change, History, Mark, Operation, Version } from './history.js';
-import { writtenIndex } from './words.js';
+import { writtenIndex } from './describe.js';
 
 /**
  * Returns the acknowledged writes that are missing from `final`, the state after the run. A write

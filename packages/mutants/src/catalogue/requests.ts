@@ -128,11 +128,11 @@ export const requests: readonly Mutant[] = [
     name: 'expiry-order',
     rule: 'R29',
     does: 'expires keys that have the same expiration time in the order in which it learned of them',
-    file: 'store/src/ttl-heap.ts',
+    file: 'store/src/tree/ttl-heap.ts',
     from: 'return byIndex !== 0 ? byIndex < 0 : depthOf',
     to: 'return byIndex !== 0 ? false : depthOf',
     judge: 'tests',
-    tests: 'store/test/ttl-heap.test.ts',
+    tests: 'store/test/tree/ttl-heap.test.ts',
     violates: /by expiration, then by createdIndex/,
   },
   {

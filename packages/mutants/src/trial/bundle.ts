@@ -8,7 +8,7 @@ import { planted, repository } from './plant.js';
 /** Modules that export `failureOf` (hunt.ts). */
 const judges = {
   cluster: 'packages/sim/test/judge-of-mutants.ts',
-  core: 'packages/raft/test/simulation/judge-of-mutants.ts',
+  core: 'packages/raft/test/simulation/mutant-checker.ts',
 };
 
 const entry = 'hunt-with-judge';

@@ -1,7 +1,7 @@
 // Checks that a user has the permissions that a request needs. Each method returns the error, or
 // undefined if the request is allowed.
 import { keyRange } from '../requests/key-range.js';
-import type { Lease } from '../keyspace/lease-book.js';
+import type { Lease } from '../keyspace/lease-table.js';
 import type {
   Bytes,
   DeleteRangeRequest,

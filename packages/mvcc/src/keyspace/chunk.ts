@@ -1,7 +1,7 @@
 // A chunk of the key index: a few hundred adjacent keys, the latest version of each, and totals
 // over the keys that are not deleted.
 import type { Bytes } from '../requests/requests.js';
-import { RangeTombstone } from './sweep.js';
+import { RangeTombstone } from './range-tombstone.js';
 import { overheadBytes } from './version.js';
 import type { Version } from './version.js';
 

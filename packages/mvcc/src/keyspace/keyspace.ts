@@ -5,7 +5,7 @@ import type { Chunk } from './chunk.js';
 import { KeyIndex } from './key-index.js';
 import type { ChunkSlice } from './key-index.js';
 import type { KeyRange } from '../requests/key-range.js';
-import { LeaseTable } from './lease-book.js';
+import { LeaseTable } from './lease-table.js';
 import type { Bytes, KeyValue } from '../requests/requests.js';
 import { RevisionLog } from './revision-log.js';
 import { Version, createTombstone } from './version.js';

@@ -3,8 +3,8 @@
 // started.
 import { keyRange } from '../requests/key-range.js';
 import type { Keyspace } from './keyspace.js';
-import { StepBudget, runToCompletion, defaultStepsMax } from './pace.js';
-import type { Incremental } from './pace.js';
+import { StepBudget, runToCompletion, defaultStepsMax } from './incremental.js';
+import type { Incremental } from './incremental.js';
 import type { Version } from './version.js';
 import { walkInParts } from './walk.js';
 import { sortInParts } from './sorting.js';

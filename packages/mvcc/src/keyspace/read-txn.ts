@@ -1,6 +1,6 @@
 // Runs a read-only transaction incrementally at one revision, while writes continue.
 import type { Keyspace } from './keyspace.js';
-import type { StepBudget, Incremental } from './pace.js';
+import type { StepBudget, Incremental } from './incremental.js';
 import { rangeInParts } from './range.js';
 import { errorResult } from '../requests/errors.js';
 import type { Result } from '../requests/errors.js';

@@ -1,6 +1,6 @@
 // All versions in write order, for watchers, compaction and snapshots. Positions count from the
 // first version ever written, and stay valid when the oldest blocks are dropped.
-import type { RangeTombstone } from './sweep.js';
+import type { RangeTombstone } from './range-tombstone.js';
 import type { Version } from './version.js';
 
 /** Consecutive versions, or the tombstones of one range tombstone, starting at position `start`. */

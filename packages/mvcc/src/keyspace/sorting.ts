@@ -1,5 +1,5 @@
 // An incremental merge sort. Short runs are sorted natively and then merged pairwise.
-import type { StepBudget, Incremental } from './pace.js';
+import type { StepBudget, Incremental } from './incremental.js';
 
 type Compare<Item> = (a: Item, b: Item) => number;
 

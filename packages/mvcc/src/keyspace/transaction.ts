@@ -1,13 +1,13 @@
 // Runs transactions in three steps. First, evaluate the comparisons, including nested ones, against
 // the current store to choose the branches. Then validate the chosen operations. Finally, execute
 // them all.
-import { deleteKeys, putKey, validatePutInTxn } from './changes.js';
-import type { WriteOptions } from './changes.js';
+import { deleteKeys, putKey, validatePutInTxn } from './writes.js';
+import type { WriteOptions } from './writes.js';
 import type { MvccError } from '../requests/errors.js';
 import { keyRange } from '../requests/key-range.js';
 import type { Keyspace } from './keyspace.js';
-import { StepBudget } from './pace.js';
-import type { Incremental } from './pace.js';
+import { StepBudget } from './incremental.js';
+import type { Incremental } from './incremental.js';
 import { rangeInParts, readRange } from './range.js';
 import { walkInParts } from './walk.js';
 import type {

@@ -3,7 +3,7 @@
 import type { KeyRange } from '../requests/key-range.js';
 import type { Bytes } from '../requests/requests.js';
 import type { KeyIndex } from './key-index.js';
-import type { StepBudget, Incremental } from './pace.js';
+import type { StepBudget, Incremental } from './incremental.js';
 import type { Version } from './version.js';
 
 /** An incremental form of `KeyIndex.walk`. */

@@ -1,7 +1,7 @@
 // Encodes and decodes the records of a snapshot. ../FORMAT.md describes the layout. Any change to
 // it requires a new version number.
 import type { ByteReader, ByteWriter } from '@corral/store/bytes';
-import type { Lease } from '../keyspace/lease-book.js';
+import type { Lease } from '../keyspace/lease-table.js';
 import type { KeyValue } from '../requests/requests.js';
 
 /** The magic bytes "CORRALV3", followed by the version. */

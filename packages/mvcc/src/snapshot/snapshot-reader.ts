@@ -4,7 +4,7 @@ import { ByteReader, ChunkSource } from '@corral/store/bytes';
 import { MvccSnapshotError } from '../requests/errors.js';
 import { hash32 } from './hash32.js';
 import { Keyspace } from '../keyspace/keyspace.js';
-import type { Incremental } from '../keyspace/pace.js';
+import type { Incremental } from '../keyspace/incremental.js';
 import type { KeyValue } from '../requests/requests.js';
 import type { EndRecord } from './snapshot-format.js';
 import {

@@ -1,6 +1,6 @@
 // Reads past events from the revision log for lagging watchers.
 import type { Keyspace } from '../keyspace/keyspace.js';
-import type { StepBudget, Incremental } from '../keyspace/pace.js';
+import type { StepBudget, Incremental } from '../keyspace/incremental.js';
 import type { Event } from '../requests/requests.js';
 import type { WatchFilter } from './watch-filter.js';
 import { createEvent, matchesFilter } from './watch-filter.js';

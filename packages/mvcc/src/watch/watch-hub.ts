@@ -17,8 +17,8 @@ import {
   runToCompletion,
   withCompactionHeld,
   defaultStepsMax,
-} from '../keyspace/pace.js';
-import type { Incremental } from '../keyspace/pace.js';
+} from '../keyspace/incremental.js';
+import type { Incremental } from '../keyspace/incremental.js';
 
 /** A listener must not throw or write to the store. It may pause, read and close watchers. */
 export interface WatchListener {

@@ -1,6 +1,6 @@
 // Utilities shared by all Raft simulations, regardless of the host.
-export { RaftChecker } from './judge.js';
-export type { DurableLog, MemberView } from './judge.js';
+export { RaftChecker } from './raft-checker.js';
+export type { DurableLog, MemberView } from './raft-checker.js';
 export { Verdicts, Violation } from './verdicts.js';
 export { extendLogHash, mixHash } from './hash.js';
 export { EventHeap } from './event-heap.js';
@@ -12,7 +12,7 @@ export {
   RaftChecker as RaftJudge,
   /** @deprecated Use `MemberView`. */
   type MemberView as View,
-} from './judge.js';
+} from './raft-checker.js';
 export {
   /** @deprecated Use `extendLogHash`. */
   extendLogHash as extend,

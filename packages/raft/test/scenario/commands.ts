@@ -1,7 +1,7 @@
 // The commands of the scenario language. Each one appends lines to the scenario's output.
 import { defaultConfig } from '../../src/index.js';
 import type { Args } from './args.js';
-import type { Scenario } from './story.js';
+import type { Scenario } from './scenario.js';
 
 const changeKinds = ['add', 'remove', 'update', 'addLearner'] as const;
 

@@ -2,7 +2,7 @@
 // starts a comment.
 import { Args } from './args.js';
 import { commands } from './commands.js';
-import { Scenario } from './story.js';
+import { Scenario } from './scenario.js';
 
 const divider = '----';
 

@@ -15,7 +15,7 @@ import type { MemberView } from '../../src/testing/index.js';
 import { Disk } from './disk.js';
 import type { StoredSnapshot } from './disk.js';
 import type { Packet } from './network.js';
-import type { Simulation } from './world.js';
+import type { Simulation } from './simulation.js';
 
 /** `minIndex` is the highest index applied by any member when the read was requested. */
 type PendingRead = { readonly minIndex: number };

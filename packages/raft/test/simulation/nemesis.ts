@@ -4,7 +4,7 @@ import type { Prng } from '@corral/kit';
 import type { Member } from './member.js';
 import { faultKinds } from './options.js';
 import type { FaultKind } from './options.js';
-import type { Simulation } from './world.js';
+import type { Simulation } from './simulation.js';
 
 const noBytes = new Uint8Array(0);
 

@@ -1,7 +1,7 @@
 // Runs one seed of the simulation. A failure reports the seed and how to replay it.
 import { Violation } from '../../src/testing/index.js';
-import type { RaftNodeClass } from './world.js';
-import { Simulation } from './world.js';
+import type { RaftNodeClass } from './simulation.js';
+import { Simulation } from './simulation.js';
 import type { SimOptions } from './options.js';
 
 export type Outcome = {

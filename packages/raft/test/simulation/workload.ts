@@ -1,7 +1,7 @@
 // Simulated clients, which propose commands and request linearizable reads, mostly on the leader.
 import type { Prng } from '@corral/kit';
 import type { Member } from './member.js';
-import type { Simulation } from './world.js';
+import type { Simulation } from './simulation.js';
 
 export class Workload {
   readonly #sim: Simulation;

@@ -11,7 +11,7 @@
 // Run with UPDATE_GOLDENS=1 to rewrite the recorded output, then review the diff.
 import { Store } from '@corral/store';
 import type { CommandResult, Event, NodeView, WriteCommand } from '@corral/store';
-import { takeSnapshot } from '../commands.js';
+import { takeSnapshot } from '../support/commands.js';
 
 export type ScriptOptions = { readonly historyMax?: number };
 

@@ -1,0 +1,174 @@
+// Checks a whole history for linearizability, both key by key and for the order of indexes across
+// all keys.
+import type { History, Operation, Version } from '../history/history.js';
+import { versionAfter } from '../history/describe.js';
+import { compile, type Committed, type CompileOptions, type Contradiction } from './compile.js';
+import { sortByInvocation, explain, describeStaleIndex, stateToVersion } from './explain.js';
+import { findOutOfOrder } from './index-order.js';
+import { computeReadFloors, checkNonQuorumRead } from './non-quorum-reads.js';
+import { search } from './search.js';
+
+export type CheckOptions = {
+  /**
+   * Resolves a write with an unknown outcome from the members' logs after the run. Returns the
+   * index that it wrote, `never` if it is in no log or changed nothing, or undefined if the logs do
+   * not tell.
+   */
+  readonly committed?: Committed;
+  /** The keys that existed before the first operation. All other keys start out absent. */
+  readonly initial?: ReadonlyMap<string, Version>;
+  /** The maximum number of search steps per key before the check gives up. Default: 20,000,000. */
+  readonly stepsMax?: number;
+};
+
+export type Verdict = Linearizable | Violation | Undecided;
+
+export type Linearizable = {
+  readonly kind: 'linearizable';
+  readonly operations: number;
+  readonly keys: number;
+  /** The number of writes with an unknown outcome. */
+  readonly open: number;
+  /** The total number of search steps. */
+  readonly steps: number;
+};
+
+export type Violation = {
+  readonly kind: 'violation';
+  readonly key: string;
+  /** A one-sentence explanation. */
+  readonly reason: string;
+  /** The smallest self-contradictory subset of the history, in invocation order. */
+  readonly operations: readonly Operation[];
+  /** The operation in `operations` that must have taken effect, but cannot be linearized. */
+  readonly impossible: Operation;
+  /** The longest valid linearization of this key's operations, up to the point where no operation fits. */
+  readonly order: readonly Operation[];
+  /** The key's version after `order`, or undefined if the key is absent. */
+  readonly before: Version | undefined;
+};
+
+/** The search hit its step limit. The run proves nothing, and counts as failed. */
+export type Undecided = { readonly kind: 'unknown'; readonly key: string; readonly steps: number };
+
+/** Checks whether some total order of the operations respects real time and explains every response. */
+export function checkHistory(history: History, options: CheckOptions = {}): Verdict {
+  const { operations } = history;
+  const outOfOrder = findOutOfOrder(operations);
+  if (outOfOrder !== undefined) {
+    const { earlier, stale } = outOfOrder;
+    for (const key of new Set([earlier.key, stale.key])) {
+      const keyOperations = operations.filter((operation) => operation.key === key);
+      const verdict = checkKey(key, sortByInvocation(keyOperations), new Map(), options);
+      if (typeof verdict !== 'number' && verdict.kind === 'violation') return verdict;
+    }
+    return createViolation(describeStaleIndex(stale, earlier), [earlier, stale], stale);
+  }
+  const operationsByKey = groupByKey(operations);
+  const floors = computeReadFloors(operations);
+  let steps = 0;
+  for (const [key, keyOperations] of operationsByKey) {
+    const verdict = checkKey(key, keyOperations, floors, options);
+    if (typeof verdict !== 'number') return verdict;
+    steps += verdict;
+  }
+  let unknownWrites = 0;
+  for (const { outcome, action } of operations) {
+    if (outcome.kind === 'unknown' && action.kind !== 'get') unknownWrites += 1;
+  }
+  return {
+    kind: 'linearizable',
+    operations: operations.length,
+    keys: operationsByKey.size,
+    open: unknownWrites,
+    steps,
+  };
+}
+
+/** Returns the number of search steps if the key is linearizable, and otherwise the verdict. */
+function checkKey(
+  key: string,
+  operations: readonly Operation[],
+  floors: ReadonlyMap<Operation, number>,
+  { committed, initial, stepsMax = 20_000_000 }: CheckOptions,
+): number | Violation | Undecided {
+  const options = { committed, initial: initial?.get(key) };
+  const problem = compile(operations, options);
+  if (problem.kind === 'contradiction') {
+    return explainContradiction(problem, operations, options);
+  }
+  const result = search(problem, stepsMax);
+  if (result.kind === 'unknown') return { kind: 'unknown', key, steps: result.steps };
+  if (result.kind === 'none') {
+    const { reason, operations: subset, impossible } = explain(operations, result, options);
+    const order = result.order.map((step) => step.operation);
+    return {
+      ...createViolation(reason, subset, impossible),
+      order,
+      before: stateToVersion(result.state),
+    };
+  }
+  if (floors.size === 0) return result.steps;
+  for (const read of operations) {
+    const floor = floors.get(read);
+    const reason = floor === undefined ? undefined : checkNonQuorumRead(read, floor, problem);
+    if (reason !== undefined) return createViolation(reason, [read], read);
+  }
+  return result.steps;
+}
+
+/** Linearizes all other operations, to show the state of the key at the point of the impossible one. */
+function explainContradiction(
+  { reason, operations: subset }: Contradiction,
+  operations: readonly Operation[],
+  options: CompileOptions,
+): Violation {
+  const impossible = subset.at(-1) as Operation;
+  const violation = createViolation(reason, subset, impossible);
+  const problemWithoutImpossible = compile(
+    operations.filter((operation) => operation !== impossible),
+    options,
+  );
+  if (problemWithoutImpossible.kind === 'contradiction') return violation;
+  const { order: steps } = search(problemWithoutImpossible, 1_000_000);
+  const end = steps.findIndex(
+    ({ start }) => start > (impossible.returnedAt ?? impossible.invokedAt),
+  );
+  const order = steps.slice(0, end < 0 ? undefined : end).map((step) => step.operation);
+  return { ...violation, order, before: lastVersion(order) };
+}
+
+function lastVersion(order: readonly Operation[]): Version | undefined {
+  return order.reduce<Version | undefined>(
+    (before, operation) => versionAfter(operation, before),
+    undefined,
+  );
+}
+
+function createViolation(
+  reason: string,
+  operations: readonly Operation[],
+  impossible: Operation,
+): Violation {
+  const { key } = impossible;
+  return { kind: 'violation', key, reason, operations, impossible, order: [], before: undefined };
+}
+
+/** Groups the operations by key, each group in invocation order. */
+function groupByKey(operations: readonly Operation[]): Map<string, Operation[]> {
+  const operationsByKey = new Map<string, Operation[]>();
+  let lastInvokedAt = -Infinity;
+  let isSorted = true;
+  for (const operation of operations) {
+    isSorted &&= operation.invokedAt >= lastInvokedAt;
+    lastInvokedAt = operation.invokedAt;
+    const keyOperations = operationsByKey.get(operation.key);
+    if (keyOperations === undefined) operationsByKey.set(operation.key, [operation]);
+    else keyOperations.push(operation);
+  }
+  if (!isSorted) {
+    for (const [key, keyOperations] of operationsByKey)
+      operationsByKey.set(key, sortByInvocation(keyOperations));
+  }
+  return operationsByKey;
+}

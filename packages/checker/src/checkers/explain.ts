@@ -1,0 +1,162 @@
+// Explains a violation with a minimal set of contradicting operations and a one-sentence reason.
+// The rest of the history is only background: its writes may take effect at any time, and its reads
+// are ignored.
+import type { Operation, Version } from '../history/history.js';
+import {
+  describeOperation,
+  describeVersion,
+  writtenIndex,
+  observedIndex,
+} from '../history/describe.js';
+import { compile, type CompileOptions, type Problem } from './compile.js';
+import { search, type SearchResult } from './search.js';
+import type { State } from './step.js';
+
+export type Explanation = {
+  readonly reason: string;
+  /** The smallest contradicting subset found, in invocation order. */
+  readonly operations: readonly Operation[];
+  /** The operation in `operations` that must have taken effect, but cannot be linearized. */
+  readonly impossible: Operation;
+};
+
+/** Explains why the search over all operations on a key, whose outcome is `result`, found no valid order. */
+export function explain(
+  operations: readonly Operation[],
+  result: SearchResult,
+  options: CompileOptions,
+): Explanation {
+  const order = result.order.map((step) => step.operation);
+  const linearized = new Set(order);
+  const blockedEnd = result.blockedStep.end;
+  const index = result.blockedStep.expectedIndex + result.blockedStep.staleReadIndex;
+  // Include the write that the blocked operation observed, even if it was invoked later.
+  const isObservedWrite = (operation: Operation): boolean =>
+    index > 0 && writtenIndex(operation) === index;
+  const invoked = operations.filter((operation) => {
+    return operation.invokedAt <= blockedEnd || isObservedWrite(operation);
+  });
+  const remaining = invoked.filter((operation) => !linearized.has(operation));
+  const compileSubset = (subset: readonly Operation[]): Problem | undefined =>
+    asProblem(compile(sortByInvocation(subset), { isSubset: true }));
+  for (let size = 16; ; size *= 16) {
+    const nearby = [...order.slice(-size), ...remaining];
+    if (!isLinearizable(compileSubset(nearby)))
+      return buildExplanation(minimize(nearby, compileSubset), compileSubset, result);
+    if (size > order.length) break;
+  }
+  const compileInContext = (subset: readonly Operation[]): Problem | undefined =>
+    asProblem(compile(invoked, { ...options, checked: new Set(subset) }));
+  // Exclude operations that returned later, because their responses may depend on operations
+  // invoked later.
+  const candidates = invoked.filter((operation) => {
+    const { outcome, returnedAt = blockedEnd } = operation;
+    return outcome.kind === 'unknown' || returnedAt <= blockedEnd || isObservedWrite(operation);
+  });
+  return buildExplanation(
+    candidates.length > 2_000 ? candidates : minimize(candidates, compileInContext),
+    compileInContext,
+    result,
+  );
+}
+
+type CompileSubset = (subset: readonly Operation[]) => Problem | undefined;
+
+/** Removes halves, then quarters and so on, as long as the rest is still not linearizable (Zeller's ddmin). */
+function minimize(
+  operations: readonly Operation[],
+  compileCandidate: CompileSubset,
+): readonly Operation[] {
+  let current = operations;
+  for (let size = Math.ceil(current.length / 2); size >= 1;) {
+    const previousLength = current.length;
+    for (let start = 0; start < current.length;) {
+      const reduced = [...current.slice(0, start), ...current.slice(start + size)];
+      if (reduced.length > 0 && !isLinearizable(compileCandidate(reduced))) current = reduced;
+      else start += size;
+    }
+    if (size === 1 && current.length === previousLength) break;
+    size = size === 1 ? 1 : Math.ceil(size / 2);
+  }
+  return current;
+}
+
+/** A search that gives up proves nothing, so its subset counts as linearizable. */
+function isLinearizable(problem: Problem | undefined): boolean {
+  return problem !== undefined && search(problem, 100_000).kind !== 'none';
+}
+
+function asProblem(compiled: ReturnType<typeof compile>): Problem | undefined {
+  return compiled.kind === 'problem' ? compiled : undefined;
+}
+
+function buildExplanation(
+  subset: readonly Operation[],
+  compileCandidate: CompileSubset,
+  fullResult: SearchResult,
+): Explanation {
+  const problem = compileCandidate(sortByInvocation(subset));
+  const subsetResult = problem === undefined ? fullResult : search(problem, 100_000);
+  const result = subsetResult.kind === 'none' ? subsetResult : fullResult;
+  const impossible = result.blockedStep.operation;
+  const operations = sortByInvocation([...new Set([...subset, impossible])]);
+  return {
+    reason: formatReason(operations, impossible, result.state),
+    operations,
+    impossible,
+  };
+}
+
+function formatReason(
+  operations: readonly Operation[],
+  impossible: Operation,
+  state: State,
+): string {
+  const [first, second] = operations;
+  if (operations.length === 2 && first !== undefined && second !== undefined) {
+    const gap = second.invokedAt - (first.returnedAt ?? Infinity);
+    if (gap > 0 && observedIndex(second) > 0 && observedIndex(second) < observedIndex(first)) {
+      return describeStaleIndex(second, first);
+    }
+  }
+  const returnedIndex =
+    impossible.outcome.kind === 'ok' ? impossible.outcome.node?.modifiedIndex : 0;
+  if (
+    impossible.action.kind === 'get' &&
+    returnedIndex !== undefined &&
+    returnedIndex > 0 &&
+    returnedIndex < state.lastIndex
+  ) {
+    return `${describeOperation(impossible)}, but index ${state.lastIndex} had already overwritten that value`;
+  }
+  return `${describeOperation(impossible)}, but the key was ${describeVersion(stateToVersion(state))} at that point`;
+}
+
+/** Describes `stale`, which was invoked after `earlier` returned, but reported a lower index. */
+export function describeStaleIndex(stale: Operation, earlier: Operation): string {
+  const gap = (stale.invokedAt - (earlier.returnedAt ?? 0)).toFixed(1);
+  const keySuffix = earlier.key === stale.key ? '' : ` on ${earlier.key}`;
+  const returnedIndex =
+    earlier.outcome.kind === 'ok' ? (earlier.outcome.node?.modifiedIndex ?? 0) : 0;
+  const index = observedIndex(earlier);
+  const storeIndexSuffix =
+    returnedIndex > observedIndex(stale) || returnedIndex === index
+      ? ''
+      : `, when the store was at index ${index}`;
+  return `${describeOperation(stale)}, ${gap} ms after ${describeOperation(earlier)}${keySuffix}${storeIndexSuffix}`;
+}
+
+/** Converts a search state to a `Version` for display. */
+export function stateToVersion(state: State): Version | undefined {
+  if (!state.present) return undefined;
+  const { value = '?', index, createdIndex } = state;
+  return {
+    value,
+    modifiedIndex: Math.max(index, 0),
+    createdIndex: Math.max(createdIndex, 0),
+  };
+}
+
+export function sortByInvocation(operations: readonly Operation[]): Operation[] {
+  return [...operations].sort((a, b) => a.invokedAt - b.invokedAt);
+}

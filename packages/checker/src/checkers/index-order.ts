@@ -1,0 +1,64 @@
+// Checks the order of indexes across all keys. The store's index grows with every change, so an
+// operation invoked after another has returned cannot report a lower index. This takes one pass and
+// no search.
+import type { Operation } from '../history/history.js';
+import { observedIndex } from '../history/describe.js';
+
+export type OutOfOrder = { readonly earlier: Operation; readonly stale: Operation };
+
+/** Finds the first operation that reported an older index than an operation that returned before it was invoked. */
+export function findOutOfOrder(operations: readonly Operation[]): OutOfOrder | undefined {
+  const byInvocation = sortBy(operations, (operation) => operation.invokedAt);
+  const byReturn = sortBy(operations, returnTime);
+  let returnedCount = 0;
+  let earlier: Operation | undefined;
+  let newestIndex = 0;
+  for (const candidate of byInvocation) {
+    for (; returnedCount < byReturn.length; returnedCount += 1) {
+      const operation = byReturn[returnedCount] as Operation;
+      if (returnTime(operation) >= candidate.invokedAt) break;
+      const index = observedIndex(operation);
+      if (index > newestIndex) {
+        newestIndex = index;
+        earlier = operation;
+      }
+    }
+    const index = evaluationIndex(candidate);
+    if (earlier === undefined || index === 0 || index > newestIndex) continue;
+    if (index < newestIndex || isAcknowledgedWrite(candidate)) return { earlier, stale: candidate };
+  }
+  return undefined;
+}
+
+/** The store's index when it evaluated `operation`, or 0 if that is unknown. */
+function evaluationIndex(operation: Operation): number {
+  const { action, outcome } = operation;
+  if (action.kind === 'get' && !action.quorum) return 0;
+  if (action.kind === 'get' && outcome.kind === 'ok') return outcome.index ?? 0;
+  return observedIndex(operation);
+}
+
+function isAcknowledgedWrite({ action, outcome }: Operation): boolean {
+  return action.kind !== 'get' && outcome.kind === 'ok';
+}
+
+function returnTime(operation: Operation): number {
+  return operation.returnedAt ?? Infinity;
+}
+
+/**
+ * Skips sorting if the input is already sorted. Recorders emit operations in either invocation or
+ * return order, so one of the two sorts is only a scan.
+ */
+function sortBy(
+  operations: readonly Operation[],
+  getTime: (operation: Operation) => number,
+): readonly Operation[] {
+  let previousTime = -Infinity;
+  for (const operation of operations) {
+    const time = getTime(operation);
+    if (time < previousTime) return [...operations].sort((a, b) => getTime(a) - getTime(b));
+    previousTime = time;
+  }
+  return operations;
+}

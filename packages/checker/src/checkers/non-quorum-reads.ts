@@ -1,0 +1,100 @@
+// Checks non-quorum reads. A member serves them from its local store, which may lag but never goes
+// backward. So the response must be a state that the key really had, and that was not already
+// overwritten at an index that the same member reported to the same client. `search.ts` checks that
+// the read did not return a future state.
+import type { Operation } from '../history/history.js';
+import { describeOperation, observedIndex } from '../history/describe.js';
+import type { Problem } from './compile.js';
+import type { ObservedVersion, Step } from './step.js';
+
+/**
+ * Returns the lower bound for each non-quorum read: the highest index that its member had already
+ * reported to its client.
+ */
+export function computeReadFloors(
+  operations: readonly Operation[],
+): ReadonlyMap<Operation, number> {
+  const floors = new Map<Operation, number>();
+  if (!operations.some(isNonQuorumRead)) return floors;
+  const highestIndexByConnection = new Map<string, number>();
+  for (const operation of [...operations].sort((a, b) => a.invokedAt - b.invokedAt)) {
+    const connection = `${operation.client} ${operation.node ?? ''}`;
+    const floor = highestIndexByConnection.get(connection) ?? 0;
+    if (isNonQuorumRead(operation)) floors.set(operation, floor);
+    highestIndexByConnection.set(connection, Math.max(floor, observedIndex(operation)));
+  }
+  return floors;
+}
+
+/**
+ * Returns the reason why `read` is impossible, or undefined if it is valid. `problem` is the
+ * compiled problem for its key.
+ */
+export function checkNonQuorumRead(
+  read: Operation,
+  floor: number,
+  problem: Problem,
+): string | undefined {
+  const { outcome } = read;
+  const { versions } = problem;
+  if (outcome.kind !== 'ok' && outcome.kind !== 'refused') return undefined;
+  const { index = 0 } = outcome;
+  if (index > 0 && index < floor) {
+    return `${describeOperation(read)}, although the same member had already returned index ${floor} to this client`;
+  }
+  const returnedIndex = outcome.kind === 'ok' ? (outcome.node?.modifiedIndex ?? 0) : 0;
+  if (returnedIndex === 0) return checkAbsence(read, Math.max(floor, index), index > 0, problem);
+  const nextVersion = versions[countUpTo(versions, returnedIndex)];
+  if (nextVersion === undefined || nextVersion.index > Math.max(floor, index)) return undefined;
+  return (
+    `${describeOperation(read)}, which index ${nextVersion.index} had overwritten, ` +
+    `although the same member had returned index ${Math.max(floor, index)} to this client`
+  );
+}
+
+/**
+ * Checks a read that found no key, on a member at `memberIndex`. Unless `isExact`, the member may
+ * have been further ahead.
+ */
+function checkAbsence(
+  read: Operation,
+  memberIndex: number,
+  isExact: boolean,
+  { versions, steps, unknownWriteGroups }: Problem,
+): string | undefined {
+  const newest = versions[countUpTo(versions, memberIndex) - 1];
+  if (newest === undefined || newest.isDeletion) return undefined;
+  if (!isExact && versions.some((version) => version.index > memberIndex && version.isDeletion))
+    return undefined;
+  // A delete with an unknown index may have come after that write.
+  const writeStart = newest.writer?.start ?? -Infinity;
+  const mayBeLaterDelete = ({ effect, isIndexed, end }: Step): boolean =>
+    effect === 'remove' && !isIndexed && end >= writeStart;
+  if (
+    steps.some(mayBeLaterDelete) ||
+    unknownWriteGroups.some((group) => group.steps.some(mayBeLaterDelete))
+  )
+    return undefined;
+  return (
+    `${describeOperation(read)}, although the key was set at index ${newest.index} ` +
+    `and the member had reached index ${memberIndex}`
+  );
+}
+
+/**
+ * Counts the versions whose index is at most `index`. It uses binary search, because it runs for
+ * every non-quorum read.
+ */
+function countUpTo(versions: readonly ObservedVersion[], index: number): number {
+  let [low, high] = [0, versions.length];
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if ((versions[middle]?.index ?? 0) <= index) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+export function isNonQuorumRead({ action, outcome }: Operation): boolean {
+  return action.kind === 'get' && !action.quorum && outcome.kind !== 'unknown';
+}

@@ -1,0 +1,420 @@
+// Searches for an order of the steps that explains every response. This is the Wing and Gong
+// algorithm with Lowe's memoization ("Testing for linearizability", 2017), plus two shortcuts that
+// v2 responses allow:
+//
+// - A read that is valid now is taken immediately, because it changes nothing.
+// - Versions occur in index order, so a write with a known index has only one position.
+//
+// The only remaining choices are writes without an index. A write that may never have taken effect
+// is only tried where it enables a step that is otherwise impossible. This loses nothing, because
+// any valid order can be reduced to one in which that holds for every such write.
+import type { Problem } from './compile.js';
+import {
+  canApply,
+  isTooLate,
+  Step,
+  unobservedIndex,
+  type WriteGroup,
+  type ObservedVersion,
+  type State,
+} from './step.js';
+import { canWriteVersion } from './unindexed-writes.js';
+
+export type SearchResult = {
+  /** 'order' if a valid order exists, 'none' if not, and 'unknown' if the step limit was reached. */
+  readonly kind: 'order' | 'none' | 'unknown';
+  readonly steps: number;
+  /**
+   * The valid order, or else the longest prefix found. It may omit writes with an unknown outcome
+   * that no other step depends on.
+   */
+  readonly order: readonly Step[];
+  /** The key's state after `order`. */
+  readonly state: State;
+  /** If no order exists, the step that had to come next but could not. */
+  readonly blockedStep: Step;
+};
+
+export function search(problem: Problem, stepsMax: number): SearchResult {
+  return new Search(problem, stepsMax).run();
+}
+
+/** A candidate for the next write. `step` writes `version`, or an unobserved version if that is undefined. */
+type Move = { readonly step: Step | undefined; readonly version: ObservedVersion | undefined };
+
+/** A point at which the search had several moves, and to which it can backtrack. */
+type ChoicePoint = {
+  readonly takenCount: number;
+  readonly state: State;
+  moves: readonly Move[];
+  nextMoveIndex: number;
+  /**
+   * True once no guesses are left to add to `moves`. Guesses are writes that may never have taken
+   * effect, and are tried last.
+   */
+  hasGuessed: boolean;
+  /** Whether `#visit` has recorded this point. */
+  isVisited: boolean;
+};
+
+class Search {
+  readonly #problem: Problem;
+  readonly #stepsMax: number;
+  /** The sentinel at the head of the linked list of untaken steps, which is in invocation order. */
+  readonly #head: Step;
+  readonly #taken: Step[] = [];
+  readonly #choicePoints: ChoicePoint[] = [];
+  /**
+   * The configurations visited since the first dead end, by `#memoKey`. Each entry records how many
+   * writes of each group were used. A revisit that has used at least as many cannot find anything
+   * new.
+   */
+  readonly #visited = new Map<string, ReadonlyMap<WriteGroup, number>[]>();
+  /** The group of each unknown-outcome write that is currently taken. */
+  readonly #usedGroups: WriteGroup[] = [];
+  /** Whether one unknown-outcome write can enable another. */
+  readonly #hasDependentWrites: boolean;
+  #state: State;
+  #steps = 0;
+  /** The number of taken steps that belong to completed operations. */
+  #completedCount = 0;
+  /** The earliest end time of an untaken step. Steps invoked after this time must wait. */
+  #earliestEnd = Infinity;
+  #urgentStep: Step;
+  /** Whether a pending step waits for something other than an observed version. */
+  #hasWaitingStep = false;
+  /** The number of completed operations in the longest order. */
+  #longestCompletedCount = 0;
+  /** The length of the common prefix of `#taken` and the longest order. */
+  #sharedPrefixLength = 0;
+  #longest: { order: Step[]; state: State; blockedStep: Step };
+
+  constructor(problem: Problem, stepsMax: number) {
+    this.#problem = problem;
+    this.#stepsMax = stepsMax;
+    this.#head = linkSteps(problem.steps);
+    this.#hasDependentWrites = problem.unknownWriteGroups.some(
+      (group) => group.steps[0]?.expectedPresence !== 'any',
+    );
+    const { initial } = problem;
+    this.#state = {
+      versionCount: 0,
+      lastIndex: initial?.modifiedIndex ?? 0,
+      index: initial?.modifiedIndex ?? 0,
+      present: initial !== undefined,
+      value: initial?.value,
+      createdIndex: initial?.createdIndex ?? 0,
+    };
+    this.#urgentStep = this.#head;
+    this.#longest = { order: [], state: this.#state, blockedStep: this.#head };
+  }
+
+  run(): SearchResult {
+    for (;;) {
+      const isViable = this.#takeReads();
+      if (this.#head.next === undefined) return this.#toResult('order');
+      if (this.#steps > this.#stepsMax) return this.#toResult('unknown');
+      const move = (isViable ? this.#chooseMove() : undefined) ?? this.#backtrack();
+      if (move === undefined) return this.#toResult('none');
+      this.#applyMove(move);
+    }
+  }
+
+  #toResult(kind: SearchResult['kind']): SearchResult {
+    const steps = this.#steps;
+    if (kind === 'order') {
+      return { kind, steps, order: this.#taken, state: this.#state, blockedStep: this.#urgentStep };
+    }
+    return { kind, steps, ...this.#longest };
+  }
+
+  /**
+   * Takes every read that is valid now. Returns false if a read can no longer happen because its
+   * version was overwritten.
+   */
+  #takeReads(): boolean {
+    const state = this.#state;
+    const nextVersionIndex = this.#problem.versions[state.versionCount]?.index ?? Infinity;
+    let earliestEnd = Infinity;
+    this.#hasWaitingStep = false;
+    let step = this.#head.next;
+    for (; step !== undefined && step.start <= earliestEnd; step = step.next) {
+      this.#steps += 1;
+      if (step.effect === 'none') {
+        if (canApply(step, state, nextVersionIndex)) {
+          this.#take(step);
+          continue;
+        }
+        if (isTooLate(step, state)) {
+          this.#urgentStep = step;
+          return false;
+        }
+        if (step.expectedIndex === 0) this.#hasWaitingStep = true;
+      } else if (!step.isIndexed) {
+        this.#hasWaitingStep = true;
+      }
+      if (step.end < earliestEnd) {
+        earliestEnd = step.end;
+        this.#urgentStep = step;
+      }
+    }
+    this.#earliestEnd = earliestEnd;
+    return true;
+  }
+
+  /** Picks the next write. If there are alternatives, records a choice point. */
+  #chooseMove(): Move | undefined {
+    let moves = this.#findMoves();
+    let hasGuessed = this.#problem.unknownWriteGroups.length === 0;
+    if (!hasGuessed && !this.#hasWaitingStep && !this.#hasDependentWrites && moves.length > 0)
+      hasGuessed = true;
+    if (!hasGuessed && moves.length === 0) {
+      moves = this.#findGuesses();
+      hasGuessed = true;
+    }
+    if (moves.length > 1 || !hasGuessed) {
+      const isVisited = hasGuessed || this.#visited.size > 0;
+      if (isVisited && !this.#visit()) return undefined;
+      const takenCount = this.#taken.length;
+      this.#choicePoints.push({
+        takenCount,
+        state: this.#state,
+        moves,
+        nextMoveIndex: 1,
+        hasGuessed,
+        isVisited,
+      });
+    }
+    return moves[0];
+  }
+
+  /** Backtracks to the last choice point that has an untried move, and returns that move. */
+  #backtrack(): Move | undefined {
+    this.#recordLongest();
+    for (
+      let choicePoint = this.#choicePoints.at(-1);
+      choicePoint !== undefined;
+      choicePoint = this.#choicePoints.at(-1)
+    ) {
+      while (this.#taken.length > choicePoint.takenCount) this.#undoTake();
+      this.#state = choicePoint.state;
+      if (!choicePoint.isVisited) this.#visit();
+      choicePoint.isVisited = true;
+      if (choicePoint.nextMoveIndex === choicePoint.moves.length && !choicePoint.hasGuessed) {
+        this.#takeReads();
+        choicePoint.moves = this.#findGuesses();
+        choicePoint.nextMoveIndex = 0;
+        choicePoint.hasGuessed = true;
+      }
+      const move = choicePoint.moves[choicePoint.nextMoveIndex];
+      choicePoint.nextMoveIndex += 1;
+      if (move !== undefined) return move;
+      this.#choicePoints.pop();
+    }
+    return undefined;
+  }
+
+  /** Returns the writes that may come next, excluding guesses (writes that may never have taken effect). */
+  #findMoves(): readonly Move[] {
+    const state = this.#state;
+    const version = this.#problem.versions[state.versionCount];
+    const moves: Move[] = [];
+    if (version !== undefined) {
+      if (version.isAssumed) moves.push({ step: undefined, version });
+      else if (version.writer !== undefined) {
+        if (this.#canWrite(version.writer, version, state)) {
+          moves.push({ step: version.writer, version });
+        }
+      } else {
+        for (const { steps, usedCount } of this.#problem.unknownWriteGroups) {
+          const step = steps[usedCount];
+          if (step !== undefined && this.#canWrite(step, version, state)) {
+            moves.push({ step, version });
+          }
+        }
+      }
+    }
+    if (this.#problem.hasUnindexedWrites) this.#addUnindexedMoves(moves, version);
+    return moves;
+  }
+
+  #addUnindexedMoves(moves: Move[], version: ObservedVersion | undefined): void {
+    const state = this.#state;
+    for (
+      let step = this.#head.next;
+      step !== undefined && step.start <= this.#earliestEnd;
+      step = step.next
+    ) {
+      if (step.effect === 'none' || step.isIndexed) continue;
+      if (version?.writer === undefined && version?.isAssumed === false) {
+        if (this.#canWrite(step, version, state)) moves.push({ step, version });
+      }
+      if (canApply(step, state, Infinity)) moves.push({ step, version: undefined });
+    }
+  }
+
+  /** Returns the unknown-outcome writes that may come next and that enable a step that is impossible now. */
+  #findGuesses(): Move[] {
+    const moves: Move[] = [];
+    for (const { steps, usedCount } of this.#problem.unknownWriteGroups) {
+      const step = steps[usedCount];
+      if (step === undefined || step.start > this.#earliestEnd) continue;
+      if (!canApply(step, this.#state, Infinity)) continue;
+      const move = { step, version: undefined };
+      if (this.#enablesAnyStep(stateAfter(move, this.#state))) moves.push(move);
+    }
+    return moves;
+  }
+
+  /** Whether some step is possible in `nextState` but not in the current state. */
+  #enablesAnyStep(nextState: State): boolean {
+    const state = this.#state;
+    const version = this.#problem.versions[state.versionCount];
+    const nextVersionIndex = version?.index ?? Infinity;
+    const isEnabled = (step: Step | undefined): boolean =>
+      step !== undefined &&
+      step.start <= this.#earliestEnd &&
+      canApply(step, nextState, nextVersionIndex) &&
+      !canApply(step, state, nextVersionIndex);
+    if (isEnabled(version?.writer)) return true;
+    for (let step = this.#head.next; step !== undefined; step = step.next) {
+      if (step.start > this.#earliestEnd) break;
+      if (isEnabled(step)) return true;
+    }
+    return (
+      this.#hasDependentWrites &&
+      this.#problem.unknownWriteGroups.some(({ steps, usedCount }) => isEnabled(steps[usedCount]))
+    );
+  }
+
+  #canWrite(step: Step, version: ObservedVersion, state: State): boolean {
+    if (step.start > this.#earliestEnd || !canApply(step, state, Infinity)) return false;
+    if (!step.isIndexed && !canWriteVersion(step, version)) return false;
+    if (version.createdIndex === 0) return true;
+    if (step.effect === 'put' && !state.present) return version.createdIndex === version.index;
+    if (step.effect !== 'put' && step.effect !== 'rewrite') return true;
+    return state.createdIndex === 0 || state.createdIndex === version.createdIndex;
+  }
+
+  #applyMove(move: Move): void {
+    this.#state = stateAfter(move, this.#state);
+    if (move.step !== undefined) this.#take(move.step);
+  }
+
+  #take(step: Step): void {
+    this.#taken.push(step);
+    if (step.group !== undefined) {
+      step.group.usedCount += 1;
+      this.#usedGroups.push(step.group);
+    }
+    if (step.previous === undefined) return; // A write with an unknown outcome is not in the list of pending steps.
+    this.#completedCount += 1;
+    step.previous.next = step.next;
+    if (step.next !== undefined) step.next.previous = step.previous;
+  }
+
+  /** Undoes the last `#take`. */
+  #undoTake(): void {
+    const step = this.#taken.pop();
+    if (step === undefined) return;
+    this.#sharedPrefixLength = Math.min(this.#sharedPrefixLength, this.#taken.length);
+    if (step.group !== undefined) {
+      step.group.usedCount -= 1;
+      this.#usedGroups.pop();
+    }
+    if (step.previous === undefined) return;
+    this.#completedCount -= 1;
+    step.previous.next = step;
+    if (step.next !== undefined) step.next.previous = step;
+  }
+
+  /**
+   * Encodes the pending steps and the key's state, ignoring unknown-outcome writes. Configurations
+   * with the same key have the same continuations.
+   */
+  #memoKey(): string {
+    const { versionCount, index, present, value, createdIndex } = this.#state;
+    const pendingPositions: number[] = [];
+    for (let step = this.#head.next; step !== undefined; step = step.next) {
+      if (step.position - pendingPositions.length === this.#completedCount) break; // This step and all later ones are untaken.
+      pendingPositions.push(step.position);
+    }
+    const state = [versionCount, index === unobservedIndex, present, createdIndex, value ?? null];
+    return `${this.#completedCount} ${pendingPositions.join()} ${JSON.stringify(state)}`;
+  }
+
+  /** Records the current configuration. Returns false if an earlier visit has already covered it. */
+  #visit(): boolean {
+    const memoKey = this.#memoKey();
+    const earlierVisits = this.#visited.get(memoKey) ?? [];
+    for (const usedCounts of earlierVisits) {
+      let isDominated = true;
+      for (const [group, count] of usedCounts) isDominated &&= group.usedCount >= count;
+      if (isDominated) return false;
+    }
+    earlierVisits.push(new Map(this.#usedGroups.map((group) => [group, group.usedCount])));
+    this.#visited.set(memoKey, earlierVisits);
+    return true;
+  }
+
+  #recordLongest(): void {
+    const { order } = this.#longest;
+    if (
+      this.#completedCount <= this.#longestCompletedCount &&
+      this.#longest.blockedStep !== this.#head
+    )
+      return;
+    this.#longestCompletedCount = this.#completedCount;
+    order.length = this.#sharedPrefixLength;
+    for (let i = this.#sharedPrefixLength; i < this.#taken.length; i += 1)
+      order.push(this.#taken[i] as Step);
+    this.#sharedPrefixLength = order.length;
+    this.#longest = { order, state: this.#state, blockedStep: this.#urgentStep };
+  }
+}
+
+function stateAfter({ step, version }: Move, state: State): State {
+  const present = step === undefined ? version?.isDeletion === false : step.effect !== 'remove';
+  const value = step === undefined ? version?.value : step.newValue;
+  const index = version?.index ?? unobservedIndex;
+  let createdIndex = version?.createdIndex ?? 0;
+  if (createdIndex === 0) {
+    const isNew = step?.effect === 'renew' || (step?.effect === 'put' && !state.present);
+    createdIndex = isNew ? index : state.createdIndex;
+  }
+  return version === undefined
+    ? {
+        versionCount: state.versionCount,
+        lastIndex: state.lastIndex,
+        index,
+        present,
+        value,
+        createdIndex,
+      }
+    : {
+        versionCount: state.versionCount + 1,
+        lastIndex: index,
+        index,
+        present,
+        value,
+        createdIndex,
+      };
+}
+
+/** Links `steps` in order after a sentinel, and returns the sentinel. */
+function linkSteps(steps: readonly Step[]): Step {
+  const dummyAction = { kind: 'get', quorum: true } as const;
+  const outcome = { kind: 'unknown' } as const;
+  const head = new Step(
+    { client: 0, key: '', action: dummyAction, invokedAt: 0, returnedAt: undefined, outcome },
+    -Infinity,
+    Infinity,
+  );
+  let last = head;
+  for (const step of steps) {
+    last.next = step;
+    step.previous = last;
+    last = step;
+  }
+  return head;
+}

@@ -1,0 +1,109 @@
+// Draws the scene as SVG. Color is never the only cue: the impossible operation has a cross, a
+// thick border and a label, unknown outcomes have a dashed, open-ended border, and faults are
+// labeled.
+import { describeOperation, describeVersion } from '../history/describe.js';
+import { escapeHtml } from './escape.js';
+import type { Band, Bar, Scene, Span } from './scene.js';
+
+const laneHeight = 46;
+const barHeight = 26;
+
+export function drawScene(scene: Scene): string {
+  const top = 8 + scene.bands.length * 15;
+  const keyTop = top;
+  const lanesTop = top + (scene.spans.length > 0 ? laneHeight : 0);
+  const bottom = lanesTop + scene.lanes.length * laneHeight;
+  const y = (lane: number): number => lanesTop + lane * laneHeight + (laneHeight - barHeight) / 2;
+  const { width } = scene;
+  return [
+    `<svg width="${Math.ceil(width)}" height="${bottom + 30}" role="img" ` +
+      'aria-label="Operations by client over time; the table below lists the same operations">',
+    ...scene.bands.map((band) => drawBand(band, bottom)),
+    ...scene.lanes.map((name, lane) => drawLane(name, lanesTop + lane * laneHeight, width)),
+    ...scene.ticks.map(({ x, time }) => drawTick(x, time, top, bottom)),
+    ...(scene.spans.length > 0 ? [drawLaneLabel('key state', keyTop)] : []),
+    ...scene.spans.map((span, index) => drawSpan(span, keyTop, index === scene.spans.length - 1)),
+    ...scene.bars.map((bar) => drawBar(bar, y(bar.lane))),
+    drawOrder(scene.bars, y),
+    '</svg>',
+  ].join('\n');
+}
+
+function drawBand({ row, from, to, mark }: Band, bottom: number): string {
+  const name = escapeHtml(`${mark.kind}: ${mark.text}`);
+  return (
+    `<g class="band ${mark.kind}"><title>${name}</title>` +
+    `<rect x="${round(from)}" y="0" width="${round(to - from)}" height="${bottom}"/>` +
+    `<text x="${round(from + 5)}" y="${14 + row * 15}">${name}</text></g>`
+  );
+}
+
+function drawLane(name: string, y: number, width: number): string {
+  return `<line class="lane" x1="0" x2="${round(width)}" y1="${y}" y2="${y}"/>${drawLaneLabel(name, y)}`;
+}
+
+function drawLaneLabel(name: string, y: number): string {
+  return `<text class="name" x="8" y="${y + laneHeight / 2 + 4}">${escapeHtml(name)}</text>`;
+}
+
+function drawTick(x: number, time: number, top: number, bottom: number): string {
+  return (
+    `<line class="tick" x1="${round(x)}" x2="${round(x)}" y1="${top}" y2="${bottom}"/>` +
+    `<text class="time" x="${round(x)}" y="${bottom + 18}">${time.toFixed(1)}</text>`
+  );
+}
+
+function drawSpan({ from, to, version }: Span, top: number, isLast: boolean): string {
+  const description = escapeHtml(describeVersion(version));
+  const y = top + (laneHeight - barHeight) / 2;
+  const charsMax = Math.floor((to - from - 10) / 6.7);
+  const label =
+    version === undefined ? 'absent' : `${version.value} ${version.modifiedIndex || ''}`;
+  const truncated = charsMax > 3 ? `${label.slice(0, charsMax - 1)}…` : '';
+  const text = isLast || label.length <= charsMax ? label : truncated;
+  return (
+    `<g class="state${isLast ? ' last' : ''}"><title>the key is ${description}</title>` +
+    `<rect x="${round(from)}" y="${y}" width="${round(to - from)}" height="${barHeight}"/>` +
+    `<text x="${round(from + 6)}" y="${y + 17}">${escapeHtml(text)}</text></g>`
+  );
+}
+
+/** Connects the linearization points in their order. */
+function drawOrder(bars: readonly Bar[], y: (lane: number) => number): string {
+  const points = bars
+    .filter((bar) => bar.point !== undefined)
+    .sort((a, b) => (a.point ?? 0) - (b.point ?? 0))
+    .map((bar) => `${round(bar.point ?? 0)},${y(bar.lane) + barHeight + 5}`);
+  return points.length < 2 ? '' : `<polyline class="order" points="${points.join(' ')}"/>`;
+}
+
+function drawBar(bar: Bar, y: number): string {
+  const { operation, from, to, point, role } = bar;
+  const isUnknown = operation.outcome.kind === 'unknown';
+  const isRead = operation.action.kind === 'get';
+  const classes = ['bar', role, isRead ? 'read' : 'write', ...(isUnknown ? ['open'] : [])].join(
+    ' ',
+  );
+  const endText =
+    operation.returnedAt === undefined ? '' : ` to ${operation.returnedAt.toFixed(3)}`;
+  const member = operation.node === undefined ? '' : `, member ${operation.node}`;
+  const title =
+    `${describeOperation(operation)}\n${operation.key}${member}\n` +
+    `${operation.invokedAt.toFixed(3)}${endText} ms`;
+  const dot =
+    point === undefined ? '' : `<circle cx="${round(point)}" cy="${y + barHeight + 5}" r="4"/>`;
+  const cross =
+    role === 'impossible'
+      ? `<text class="cross" x="${round(from)}" y="${y - 4}">✗ violation</text>`
+      : '';
+  return (
+    `<g class="${classes}"${role === 'impossible' ? ' id="first-error"' : ''}>` +
+    `<title>${escapeHtml(title)}</title>` +
+    `<rect x="${round(from)}" y="${y}" width="${round(to - from)}" height="${barHeight}" rx="4"/>` +
+    `<text x="${round(from + 8)}" y="${y + 17}">${escapeHtml(bar.label)}</text>${dot}${cross}</g>`
+  );
+}
+
+function round(value: number): number {
+  return Math.round(value * 10) / 10;
+}

@@ -1,0 +1,116 @@
+// Renders a verdict as a single HTML page.
+import type { History, Operation } from '../history/history.js';
+import { describeAction, describeOutcome, describeVersion } from '../history/describe.js';
+import { writeGaps } from '../history/writes.js';
+import type { Verdict, Violation } from '../checkers/check.js';
+import { drawScene } from './draw-scene.js';
+import { escapeHtml } from './escape.js';
+import { htmlPage } from './html.js';
+import { buildScene } from './scene.js';
+import { renderTimeline } from './timeline.js';
+
+/**
+ * Returns the HTML page, in which `#first-error` is the impossible operation. `otherViolations` are
+ * the reasons reported by the watch and lock checkers.
+ */
+export function renderHistory(
+  verdict: Verdict,
+  history: History,
+  otherViolations: readonly string[] = [],
+): string {
+  const [title, body] = renderVerdict(verdict, history);
+  return htmlPage(otherViolations[0] ?? title, [
+    ...otherViolations.map((reason) => `<h1><b>✗</b> ${escapeHtml(capitalize(reason))}</h1>`),
+    body,
+    renderTimeline(history),
+    renderGaps(history),
+  ]);
+}
+
+function renderVerdict(verdict: Verdict, history: History): [string, string] {
+  switch (verdict.kind) {
+    case 'violation':
+      return [`Not linearizable: ${verdict.key}`, renderViolation(verdict, history)];
+    case 'linearizable': {
+      const { operations, keys, open: unknownWrites } = verdict;
+      const text =
+        `All ${operations} operations on ${keys} keys have a valid linearization. ` +
+        `${unknownWrites} writes are indeterminate (no response).`;
+      return ['Linearizable', `<h1><b>✓</b> Linearizable</h1><p class="reason">${text}</p>`];
+    }
+    case 'unknown': {
+      const text =
+        `The linearizability search on <code>${escapeHtml(verdict.key)}</code> gave up after ${verdict.steps} ` +
+        'steps. The result is undecided and counts as a failure.';
+      return ['Undecided', `<h1><b>?</b> Undecided</h1><p class="reason">${text}</p>`];
+    }
+    default:
+      return verdict satisfies never;
+  }
+}
+
+function renderViolation(violation: Violation, history: History): string {
+  const { key, reason, operations, order, before } = violation;
+  const scene = buildScene(violation, history);
+  const subject =
+    operations.length === 1 ? 'This operation is' : `These ${operations.length} operations are`;
+  const earlierNote =
+    scene.omittedCount > 0 ? ` (and ${scene.omittedCount} earlier ones, not shown)` : '';
+  const legend =
+    order.length === 0
+      ? ''
+      : '<p class="note">Each bar spans one operation, from request to response. A dashed bar is an ' +
+        'indeterminate operation: it got no response, so it may or may not have taken effect. Each ' +
+        'operation must take effect at one instant within its bar. The dots mark such linearization ' +
+        `points${earlierNote}. They explain all responses before the red one, at which point the key was ` +
+        `${escapeHtml(describeVersion(before))}. The number after a value is its index. Times are in ` +
+        'milliseconds, and the time axis is stretched where operations are dense.</p>';
+  return [
+    `<h1><b>✗</b> Not linearizable: <code>${escapeHtml(key)}</code></h1>`,
+    `<p class="reason">${escapeHtml(capitalize(reason))}.</p>`,
+    '<p><a href="#first-error">Go to the first violation</a></p>',
+    `<div class="scene">${drawScene(scene)}</div>`,
+    legend,
+    `<h2>${subject} enough to show the violation</h2>`,
+    '<table><tr><th>invoked (ms)<th>returned (ms)<th>client<th>member<th>key<th>operation<th>result</tr>',
+    ...operations.map((operation) => renderRow(operation, operation === violation.impossible)),
+    '</table>',
+  ].join('\n');
+}
+
+function renderRow(operation: Operation, isImpossible: boolean): string {
+  const { invokedAt, returnedAt, client, node = '', key } = operation;
+  const cells = [
+    invokedAt.toFixed(3),
+    returnedAt?.toFixed(3) ?? 'never',
+    `${client}`,
+    node,
+    key,
+    describeAction(operation),
+    `${describeOutcome(operation)}${isImpossible ? ' ✗' : ''}`,
+  ];
+  const html = cells.map((cell) => `<td>${escapeHtml(cell)}`).join('');
+  return `<tr${isImpossible ? ' class="impossible"' : ''}>${html}</tr>`;
+}
+
+function renderGaps(history: History): string {
+  const gaps = writeGaps(history, 5);
+  if (gaps.length === 0) return '';
+  const rows = gaps.map(({ from, to, milliseconds, fault }) => {
+    const faultText = fault === undefined ? '' : escapeHtml(fault.text);
+    return (
+      `<tr><td>${from.toFixed(1)}<td>${to.toFixed(1)}` +
+      `<td>${milliseconds.toFixed(1)}<td>${faultText}</tr>`
+    );
+  });
+  return [
+    '<h2>Longest times without an acknowledged write</h2>',
+    '<table><tr><th>from (ms)<th>to (ms)<th>duration (ms)<th>fault</tr>',
+    ...rows,
+    '</table>',
+  ].join('\n');
+}
+
+function capitalize(text: string): string {
+  return text.slice(0, 1).toUpperCase() + text.slice(1);
+}

@@ -1,0 +1,395 @@
+// Checks Raft's safety invariants (figure 3 of the paper) after each step, at a cost proportional
+// to what the step changed. Log prefixes are identified by hash, so one comparison covers all
+// earlier entries.
+import type { AppendReply, Entry, HardState, Message, NodeId, Recovered } from '../messages.js';
+import type { RaftNode } from '../node.js';
+import type { Ready } from '../ready.js';
+import { extendLogHash } from './hash.js';
+import { MembershipTracker, formatMembers } from './membership-tracker.js';
+import type { Verdicts } from './verdicts.js';
+
+/** What a member's disk is known to contain. The member's messages are checked against it. */
+export type DurableLog = {
+  readonly hardState: HardState;
+  readonly lastIndex: number;
+  /** True if the entry is in the log or covered by a snapshot. */
+  holds(index: number, term: number): boolean;
+};
+
+/** The checker's record of one member since its last restart. */
+export type MemberView = {
+  readonly id: NodeId;
+  readonly durable: DurableLog;
+  /** Hash of the log prefix up to each index, for the entries that Readys have returned so far. */
+  chain: number[];
+  /** The term of each entry appended since the last restart. */
+  terms: number[];
+  lastIndex: number;
+  commit: number;
+  applied: number;
+  term: number;
+  /** The term in which this member was leader at the last check, if any. */
+  leads: number | undefined;
+  /**
+   * Set when the member has just become leader, until its log has been compared with the entries
+   * that were committed at that time.
+   */
+  crowned: { readonly term: number; readonly committed: number } | undefined;
+  /** Indexes of uncommitted membership entries. */
+  changes: number[];
+};
+
+/** The prefix hashes of a leader's log during its term. The log only grows. */
+type LeaderLog = { readonly chain: number[]; lastIndex: number };
+
+type CommittedEntry = { readonly chain: number; readonly term: number };
+
+export class RaftChecker {
+  readonly committed: CommittedEntry[] = [{ chain: 0, term: 0 }];
+  readonly #verdicts: Verdicts;
+  readonly #preVote: boolean;
+  readonly #leaders = new Map<number, NodeId>();
+  /** Keyed by term. */
+  readonly #leaderLogs = new Map<number, LeaderLog>();
+  /** Prefix hashes, keyed by index and term. */
+  readonly #prefixes = new Map<number, number>();
+  readonly #votes = new Map<string, NodeId>();
+  /** The members that granted a pre-vote, keyed by candidate and term. */
+  readonly #preVoteGrants = new Map<string, Set<NodeId>>();
+  readonly #members = new MembershipTracker();
+  /** The disks of all members, including stopped ones. */
+  readonly #disks = new Map<NodeId, DurableLog>();
+  #lastChangeIndex = 0;
+
+  /** `preVote` must match the members' `RaftConfig.preVote`. */
+  constructor(verdicts: Verdicts, { preVote = true }: { readonly preVote?: boolean } = {}) {
+    this.#verdicts = verdicts;
+    this.#preVote = preVote;
+  }
+
+  /** Records the bootstrap log of the initial members, which is committed by definition. */
+  booted(entries: readonly Entry[]): void {
+    let chain = 0;
+    for (const entry of entries) {
+      chain = extendLogHash(chain, entry);
+      this.#members.recordPrefix({ index: entry.index, chain }, entry);
+      this.#members.recordCommit({ index: entry.index, chain });
+      this.committed.push({ chain, term: entry.term });
+      this.#prefixes.set(entryKey(entry.index, entry.term), chain);
+    }
+  }
+
+  /** Registers a member that has started, and checks the state that it recovered from disk. */
+  started(id: NodeId, durable: DurableLog, recovered: Recovered): MemberView {
+    this.#disks.set(id, durable);
+    return this.wouldStart(id, durable, recovered);
+  }
+
+  /** Checks the state that a member would recover from a copy of its disk, without registering that disk. */
+  wouldStart(id: NodeId, durable: DurableLog, recovered: Recovered): MemberView {
+    const { hardState, snapshot, entries } = recovered;
+    const base = (entries[0]?.index ?? (snapshot?.index ?? 0) + 1) - 1;
+    const chain: number[] = [];
+    chain[base] = this.committed[base]?.chain ?? 0;
+    for (const entry of entries) {
+      const { index } = entry;
+      chain[index] = extendLogHash(chain[index - 1] ?? 0, entry);
+      this.#members.recordPrefix({ index, chain: chain[index] }, entry);
+    }
+    if (snapshot !== undefined) chain[snapshot.index] = this.committed[snapshot.index]?.chain ?? 0;
+    const last = entries.at(-1);
+    if (last !== undefined) {
+      const matches = this.#prefixes.get(entryKey(last.index, last.term)) === chain[last.index];
+      const invariant = 'a restart finds the log as it was';
+      this.#expect(matches, invariant, () => `${id} has another entry ${last.index}`);
+    }
+    const commit = Math.max(hardState.commit, snapshot?.index ?? 0);
+    const keepsCommitted = chain[commit] === this.committed[commit]?.chain;
+    this.#expect(keepsCommitted, 'a restart keeps what is committed', () => `${id}: ${commit}`);
+    const changes = entries.filter((entry) => entry.change !== undefined).map(({ index }) => index);
+    return {
+      id,
+      durable,
+      chain,
+      terms: [],
+      lastIndex: Math.max(last?.index ?? 0, snapshot?.index ?? 0),
+      commit,
+      applied: snapshot?.index ?? 0,
+      term: hardState.term,
+      leads: undefined,
+      crowned: undefined,
+      changes: changes.filter((index) => index > commit),
+    };
+  }
+
+  /** Checks a member's role, term and commit index. Call it after each of the member's events. */
+  looked(view: MemberView, core: RaftNode): void {
+    const { id } = view;
+    const { term, commit, role } = core;
+    if (term !== view.term) {
+      this.#expect(term > view.term, 'terms only grow', () => `${id}: ${view.term}, then ${term}`);
+      if (role === 'candidate' && this.#preVote) this.#checkCandidate(id, core);
+      view.term = term;
+    }
+    if (commit < view.commit) {
+      this.#expect(false, 'the commit index only grows', () => `${id}: ${view.commit}, ${commit}`);
+    }
+    const leaderTerm = role === 'leader' ? term : undefined;
+    if (leaderTerm === view.leads) return;
+    view.leads = leaderTerm;
+    if (leaderTerm === undefined) return;
+    const previousLeader = this.#leaders.get(leaderTerm);
+    const isOnlyLeader = previousLeader === undefined;
+    this.#expect(
+      isOnlyLeader,
+      'election safety',
+      () => `${previousLeader} and ${id} lead in term ${leaderTerm}`,
+    );
+    this.#leaders.set(leaderTerm, id);
+    this.#leaderLogs.set(leaderTerm, { chain: view.chain.slice(), lastIndex: view.lastIndex });
+    view.crowned = { term: leaderTerm, committed: this.committed.length - 1 };
+    this.#verdicts.count('elections');
+    this.#verdicts.tell(`${id} leads in term ${leaderTerm}`);
+  }
+
+  /** Checks the log entries and the commit index of a Ready. */
+  readied(view: MemberView, core: RaftNode, ready: Ready): void {
+    this.looked(view, core);
+    if (ready.snapshot !== undefined) this.#checkSnapshot(view, ready.snapshot.index);
+    for (const entry of ready.entries) this.#checkAppended(view, core, entry);
+    if (view.crowned !== undefined) this.#checkCompleteness(view, view.crowned);
+    if (core.commit > view.commit) this.#checkCommit(view, core);
+    const pending = view.changes.length;
+    const invariant = 'one membership change at a time';
+    this.#expect(
+      pending <= 1,
+      invariant,
+      () => `${view.id} holds changes at ${view.changes.join(', ')}`,
+    );
+    for (const entry of ready.committed) this.#checkApplied(view, entry);
+  }
+
+  /** Checks that everything an outgoing message promises is already durable. */
+  sent(view: MemberView, message: Message): void {
+    const { id, durable } = view;
+    const { hardState } = durable;
+    const { term } = message;
+    const hasNewerTerm = hardState.term > term;
+    const invariant = 'a promise is durable before it is spoken';
+    if (message.kind === 'voteReply' && message.granted && !message.preVote) {
+      const key = `${id} ${term}`;
+      const previousVote = this.#votes.get(key) ?? message.to;
+      const isSameVote = previousVote === message.to;
+      this.#expect(
+        isSameVote,
+        'one vote a term',
+        () => `${id} votes for ${previousVote} and ${message.to}`,
+      );
+      this.#votes.set(key, message.to);
+      const isVoteDurable = hardState.term === term && hardState.vote === message.to;
+      this.#expect(hasNewerTerm || isVoteDurable, invariant, () => `${id} votes in term ${term}`);
+    } else if (message.kind === 'voteReply' && message.granted) {
+      this.#recordPreVote(message.to, term, id);
+    } else if (message.kind === 'timeoutNow') {
+      // A leadership transfer starts an election without pre-votes.
+      this.#recordPreVote(message.to, term + 1, 'leader');
+    } else if (message.kind === 'voteRequest' && !message.preVote) {
+      const isVoteDurable = hardState.term === term && hardState.vote === id;
+      this.#expect(
+        hasNewerTerm || isVoteDurable,
+        invariant,
+        () => `${id} asks for votes in term ${term}`,
+      );
+    } else if (message.kind === 'append') {
+      this.#expect(hardState.term >= term, invariant, () => `${id} leads in term ${term}`);
+    } else if (message.kind === 'appendReply' && message.accepted) {
+      // Skip the entry check if a newer leader may have replaced the acknowledged entries since.
+      const entryTerm = view.term > term ? undefined : view.terms[message.index];
+      const isEntryDurable =
+        hardState.term === term &&
+        durable.lastIndex >= message.index &&
+        (entryTerm === undefined || durable.holds(message.index, entryTerm));
+      this.#expect(
+        hasNewerTerm || isEntryDurable,
+        invariant,
+        () => `${id} says that it has ${message.index}`,
+      );
+      if (view.term === term) this.#checkAcknowledgement(view, message);
+    } else if (message.kind === 'snapshot') {
+      this.#verdicts.count('snapshots sent');
+    }
+  }
+
+  /**
+   * The leader relies on an acknowledged prefix having the same contents as its own log, not just
+   * the same length.
+   */
+  #checkAcknowledgement(view: MemberView, { index, term }: AppendReply): void {
+    const log = this.#leaderLogs.get(term);
+    if (log === undefined) return;
+    // Entries replaced by a snapshot were committed, so fall back to the committed hash.
+    const committed = this.committed[index]?.chain;
+    const followerHash = view.chain[index] ?? committed;
+    const matches = index <= log.lastIndex && followerHash === (log.chain[index] ?? committed);
+    const invariant = 'an acknowledgement is true';
+    this.#expect(matches, invariant, () => {
+      const leader = this.#leaders.get(term);
+      return `${view.id} acknowledges ${index} to ${leader}, whose log of term ${term} is another`;
+    });
+  }
+
+  #expect(condition: boolean, invariant: string, message: () => string): void {
+    this.#verdicts.expect(condition, invariant, message);
+  }
+
+  #recordPreVote(candidate: NodeId, term: number, grantor: NodeId): void {
+    const key = `${candidate} ${term}`;
+    this.#preVoteGrants.set(key, (this.#preVoteGrants.get(key) ?? new Set()).add(grantor));
+  }
+
+  /** With PreVote, no member starts a term without pre-votes from a majority (dissertation 9.6). */
+  #checkCandidate(id: NodeId, { term, voters }: RaftNode): void {
+    const grantors = this.#preVoteGrants.get(`${id} ${term}`) ?? new Set();
+    const hasQuorum = grantors.has('leader') || grantors.size + 1 > voters.size / 2;
+    const invariant = 'terms begin with a majority';
+    this.#expect(
+      hasQuorum,
+      invariant,
+      () => `${id} begins term ${term} after ${grantors.size} pre-votes`,
+    );
+  }
+
+  #checkApplied(view: MemberView, { index, term }: Entry): void {
+    const { id, durable } = view;
+    this.#expect(
+      index === view.applied + 1,
+      'entries are applied in order',
+      () => `${id} applies ${index} behind ${view.applied}`,
+    );
+    this.#expect(
+      durable.holds(index, term),
+      'what is applied is durable',
+      () => `${id} applies ${index} of term ${term}; its disk ends at ${durable.lastIndex}`,
+    );
+    view.applied = index;
+  }
+
+  #checkSnapshot(view: MemberView, index: number): void {
+    const { id } = view;
+    const committed = this.committed[index];
+    const isCommitted = committed !== undefined;
+    this.#expect(isCommitted, 'snapshots hold committed entries', () => `${id}: ${index}`);
+    this.#expect(index > view.commit, 'old snapshots are ignored', () => `${id}: ${index}`);
+    this.#verdicts.count('snapshots installed');
+    view.chain = [];
+    view.terms = [];
+    view.chain[index] = committed?.chain ?? 0;
+    view.lastIndex = index;
+    view.commit = index;
+    view.applied = index;
+    view.changes = [];
+  }
+
+  #checkAppended(view: MemberView, core: RaftNode, entry: Entry): void {
+    const { id, chain } = view;
+    const { index, term } = entry;
+    if (index <= view.lastIndex) {
+      this.#verdicts.count('overwritten entries');
+      const isUncommitted = index > view.commit;
+      this.#expect(isUncommitted, 'committed entries stay', () => `${id} overwrites ${index}`);
+      const isLeader = view.leads !== undefined && view.crowned === undefined;
+      const invariant = 'leader append-only';
+      this.#expect(!isLeader, invariant, () => `${id} overwrites ${index} in term ${core.term}`);
+      view.changes = view.changes.filter((change) => change < index);
+    }
+    const previousHash = index === 1 ? 0 : chain[index - 1];
+    this.#expect(previousHash !== undefined, 'logs have no gaps', () => `${id} appends ${index}`);
+    const hash = extendLogHash(previousHash ?? 0, entry);
+    chain[index] = hash;
+    this.#members.recordPrefix({ index, chain: hash }, entry);
+    view.terms[index] = term;
+    view.lastIndex = index;
+    const leaderLog = view.leads === undefined ? undefined : this.#leaderLogs.get(view.leads);
+    if (leaderLog !== undefined) {
+      leaderLog.chain[index] = hash;
+      leaderLog.lastIndex = index;
+    }
+    if (entry.change !== undefined) view.changes.push(index);
+    const key = entryKey(index, term);
+    const expectedHash = this.#prefixes.get(key);
+    if (expectedHash === undefined) this.#prefixes.set(key, hash);
+    else
+      this.#expect(
+        expectedHash === hash,
+        'log matching',
+        () => `${id}: entry ${index} of term ${term}`,
+      );
+  }
+
+  /** Leader completeness: a leader has every entry that was committed in an earlier term. */
+  #checkCompleteness(view: MemberView, election: NonNullable<MemberView['crowned']>): void {
+    view.crowned = undefined;
+    let index = election.committed;
+    while (index > 0 && (this.committed[index]?.term ?? 0) >= election.term) index -= 1;
+    const leaderHash = view.chain[index];
+    const invariant = 'leader completeness';
+    if (index === 0 || leaderHash === undefined) {
+      this.#expect(view.lastIndex >= index, invariant, () => `${view.id} lacks ${index}`);
+      return;
+    }
+    const matches = leaderHash === this.committed[index]?.chain;
+    this.#expect(matches, invariant, () => `${view.id} leads with another entry at ${index}`);
+  }
+
+  #checkCommit(view: MemberView, core: RaftNode): void {
+    const { id, chain } = view;
+    const { commit, term } = core;
+    const isFirstToCommit = commit >= this.committed.length;
+    for (let index = this.committed.length; index <= commit; index += 1) {
+      const hash = chain[index];
+      this.#expect(hash !== undefined, 'what is committed is held', () => `${id} lacks ${index}`);
+      this.committed.push({ chain: hash ?? 0, term });
+      this.#members.recordCommit({ index, chain: hash ?? 0 });
+      this.#verdicts.count('committed entries');
+    }
+    if (isFirstToCommit) this.#checkQuorum(view, commit);
+    const matches = chain[commit] === this.committed[commit]?.chain;
+    this.#expect(matches, 'state machine safety', () => `${id} commits another entry at ${commit}`);
+    view.commit = commit;
+    const last = view.changes.findLast((index) => index <= commit);
+    if (last === undefined) return;
+    view.changes = view.changes.filter((index) => index > commit);
+    const members = formatMembers(core);
+    const expectedMembers = formatMembers(this.#members.at(commit));
+    const membersAgree = expectedMembers === members;
+    this.#expect(
+      membersAgree,
+      'members agree on the voters',
+      () => `${id}: ${members}; the log: ${expectedMembers}`,
+    );
+    if (last <= this.#lastChangeIndex) return;
+    this.#lastChangeIndex = last;
+    this.#verdicts.count('membership changes');
+    this.#verdicts.tell(`the members are ${members} from entry ${last} on`);
+  }
+
+  /** The first member to commit an entry must have a quorum in one of the voter sets that it knew up to then. */
+  #checkQuorum({ id, chain, commit: previousCommit }: MemberView, index: number): void {
+    const term = this.#members.termOf({ index, chain: chain[index] ?? 0 }) ?? 0;
+    const hasEntry = (voter: NodeId): boolean =>
+      this.#disks.get(voter)?.holds(index, term) === true;
+    const voterSets = this.#members.votersBetween(previousCommit, index);
+    const hasQuorum = voterSets.some(
+      (voters) => voters.filter(hasEntry).length > voters.length / 2,
+    );
+    const invariant = 'more than half of the voters have what is committed';
+    this.#expect(hasQuorum, invariant, () => {
+      const voters = voterSets.at(-1) ?? [];
+      return `${id} commits ${index}; of ${voters.join(' ')} have it: ${voters.filter(hasEntry).join(' ')}`;
+    });
+  }
+}
+
+function entryKey(index: number, term: number): number {
+  return index * 1_048_576 + term;
+}

@@ -1,0 +1,36 @@
+// Commands that modify the store. They come from the replicated log, so they must be deterministic.
+// For example, an expiration is an absolute time computed by the member that received the request.
+
+import type { StoreError } from './errors.js';
+import type { Event } from '../tree/event.js';
+
+type Target = { readonly path: string };
+type Content = {
+  readonly value: string;
+  readonly dir: boolean;
+  /** Epoch milliseconds, or undefined for a permanent node. */
+  readonly expiration: number | undefined;
+  /** Changes only the expiration. The value is kept and watchers are not notified. */
+  readonly refresh: boolean;
+};
+type Compare = {
+  /** The value to compare against, or undefined to skip the comparison. */
+  readonly prevValue: string | undefined;
+  /** The index to compare against, or 0 to skip the comparison. */
+  readonly prevIndex: number;
+};
+
+export type Command =
+  | (Target & Content & { readonly kind: 'set' })
+  /** With `unique`, a generated, ordered name is appended to the path (POST). */
+  | (Target & Content & { readonly kind: 'create'; readonly unique: boolean })
+  | (Target & Content & { readonly kind: 'update' })
+  | (Target & Content & Compare & { readonly kind: 'compareAndSwap' })
+  | (Target & { readonly kind: 'delete'; readonly dir: boolean; readonly recursive: boolean })
+  | (Target & Compare & { readonly kind: 'compareAndDelete' })
+  /** Removes all nodes that expire at or before `now` (epoch milliseconds on the leader's clock). */
+  | { readonly kind: 'expire'; readonly now: number };
+
+export type CommandResult =
+  | { readonly ok: true; readonly event: Event }
+  | { readonly ok: false; readonly error: StoreError };
