@@ -158,7 +158,7 @@ describe('code', () => {
   it('names one etcd as that whose place the programs take', () => {
     const files = [
       'packages/kv-raft/src/config/version.ts',
-      'packages/etcd-client/src/etcdctl3/help.ts',
+      'packages/etcd-client/src/etcdctl3/cli/help.ts',
       'packages/cli/src/commands/help/help.ts',
     ];
     const named = files.map((file) => /'(3\.\d+\.\d+)'/.exec(read(file))?.[1]);

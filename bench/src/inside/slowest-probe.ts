@@ -60,7 +60,7 @@ let call: GrpcCall | undefined;
 /** As `Proposals` counts them. */
 let sequence = 0;
 
-await around('grpc/dist/grpc-call.js', 'GrpcCall.halfClosed', (run, _, self: GrpcCall) => {
+await around('grpc/dist/streams/grpc-call.js', 'GrpcCall.halfClosed', (run, _, self: GrpcCall) => {
   call = self;
   run();
   call = undefined;
@@ -113,7 +113,7 @@ await around(proposals, 'Proposals.settle', (run, [settled]: [number]) => {
   mark(markKind.applied, settled);
   run();
 });
-await around('grpc/dist/sender.js', 'Sender.flush', (run) => {
+await around('grpc/dist/streams/sender.js', 'Sender.flush', (run) => {
   run();
   mark(markKind.answered);
 });

@@ -1,8 +1,8 @@
 // How the v2 and v3 APIs differ when a client decides whether to try another endpoint. Since 3.4,
 // etcd does not serve the v2 API by default.
 import { failures } from '@corral/etcd3';
-import { parseError, parseJson } from './answers.js';
-import type { Exchange, HttpResponse } from './request.js';
+import { parseError, parseJson } from './responses.js';
+import type { Exchange, HttpResponse } from './connections.js';
 
 export type ApiRules = {
   /**

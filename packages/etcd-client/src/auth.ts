@@ -1,8 +1,8 @@
 // Client for the v2 auth API, which manages users and roles and turns authentication on and off
 // (etcd 2.3 documentation, auth_api.md).
 import { percentEncodeRawText } from '@corral/kit';
-import { requestJson } from './client.js';
-import type { CallOptions, EtcdSender } from './client.js';
+import { requestJson } from './sender.js';
+import type { CallOptions, EtcdSender } from './sender.js';
 
 /** Key patterns. A pattern that ends with "*" matches a prefix, and any other matches one key exactly. */
 export type Permissions = { readonly read: readonly string[]; readonly write: readonly string[] };

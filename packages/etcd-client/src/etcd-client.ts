@@ -1,8 +1,8 @@
 // The v2 client that applications use, with one instance per cluster.
-import type { KeyResponse } from './answers.js';
+import type { KeyResponse } from './responses.js';
 import { AuthApi } from './auth.js';
-import { EtcdSender } from './client.js';
-import type { CallOptions, EtcdClientOptions } from './client.js';
+import { EtcdSender } from './sender.js';
+import type { CallOptions, EtcdClientOptions } from './sender.js';
 import { Keys } from './keys.js';
 import { MembersApi } from './members.js';
 import { watchKey } from './watch.js';

@@ -1,8 +1,8 @@
 // The package's public exports.
 
 export { EtcdClient } from './etcd-client.js';
-export type { CallOptions, EtcdClientOptions } from './client.js';
-export type { EtcdNode, KeyResponse } from './answers.js';
+export type { CallOptions, EtcdClientOptions } from './sender.js';
+export type { EtcdNode, KeyResponse } from './responses.js';
 export type { DeleteOptions, GetOptions, SetOptions } from './keys.js';
 export type { WatchOptions } from './watch.js';
 export type { MemberInfo } from './members.js';
@@ -10,8 +10,14 @@ export type { Permissions, RoleInfo, UserInfo } from './auth.js';
 export { ClientError, EtcdApiError, isEtcdError, isUnmetCondition } from './errors.js';
 export type { ClientErrorCode } from './errors.js';
 export { defaultEndpoints, parseEndpointList } from './endpoints.js';
-export { Connections } from './request.js';
-export type { Exchange, HttpResponse, HttpFailure, HttpRequest, HttpResult } from './request.js';
+export { Connections } from './connections.js';
+export type {
+  Exchange,
+  HttpResponse,
+  HttpFailure,
+  HttpRequest,
+  HttpResult,
+} from './connections.js';
 export { isUnknownPath, explainMissingV2 } from './api-rules.js';
 // Cluster membership as served on the peer port.
 export { fetchCluster, parseMembers, renderMembers } from './peer-info.js';
@@ -25,7 +31,7 @@ export {
 export type {
   /** @deprecated Use `HttpResponse`. */
   HttpResponse as HttpAnswer,
-} from './request.js';
+} from './connections.js';
 export {
   /** @deprecated Use `explainMissingV2`. */
   explainMissingV2 as whyWithoutV2,

@@ -1,9 +1,9 @@
 // Client for the v2 keys API: get, set, compare-and-swap and delete (etcd 2.3 documentation, api.md).
 import { percentEncodeRawText } from '@corral/kit';
-import { parseKeyResponse } from './answers.js';
-import type { KeyResponse } from './answers.js';
-import { throwResponseError } from './client.js';
-import type { CallOptions, EtcdSender } from './client.js';
+import { parseKeyResponse } from './responses.js';
+import type { KeyResponse } from './responses.js';
+import { throwResponseError } from './sender.js';
+import type { CallOptions, EtcdSender } from './sender.js';
 
 export type GetOptions = CallOptions & {
   readonly recursive?: boolean;

@@ -1,7 +1,7 @@
 // Client for the v2 members API (etcd 2.3 documentation, members_api.md).
-import { parseJson } from './answers.js';
-import { requestJson } from './client.js';
-import type { CallOptions, EtcdSender } from './client.js';
+import { parseJson } from './responses.js';
+import { requestJson } from './sender.js';
+import type { CallOptions, EtcdSender } from './sender.js';
 
 export type MemberInfo = {
   /** The member ID in hexadecimal. */

@@ -2,7 +2,7 @@
 // as decimal numbers that can exceed 2^53, so they are parsed as strings.
 import type { DialOptions } from '@corral/kit';
 import { ClientError } from './errors.js';
-import { Connections } from './request.js';
+import { Connections } from './connections.js';
 
 export type RemoteMember = {
   /** The member ID in hexadecimal, without leading zeros. */

@@ -2,11 +2,11 @@
 // index, so no event is lost when a member dies. If the event history has been cleared (error 401),
 // the watch throws and the caller must read the current state again.
 import { backoff } from '@corral/kit';
-import { parseKeyResponse } from './answers.js';
-import type { KeyResponse } from './answers.js';
+import { parseKeyResponse } from './responses.js';
+import type { KeyResponse } from './responses.js';
 import { ClientError } from './errors.js';
-import { throwResponseError } from './client.js';
-import type { EndpointResponse, EtcdSender } from './client.js';
+import { throwResponseError } from './sender.js';
+import type { EndpointResponse, EtcdSender } from './sender.js';
 import { keyPath } from './keys.js';
 
 export type WatchOptions = {

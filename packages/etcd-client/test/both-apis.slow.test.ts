@@ -7,7 +7,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { TestContext } from 'vitest';
-import { selectApi } from '../src/etcdctl/which-api.js';
+import { selectApi } from '../src/etcdctl/select-api.js';
 import { longTimeouts } from './support/etcdctl.js';
 import { areInstalled, ourEtcd, ourNewerEtcd, realEtcd, startServer } from './support/servers.js';
 

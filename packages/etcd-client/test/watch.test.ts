@@ -2,7 +2,7 @@
 import type { ServerResponse } from 'node:http';
 import { seededPrng } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
-import type { KeyResponse } from '../src/answers.js';
+import type { KeyResponse } from '../src/responses.js';
 import { createClient } from './support/clients.js';
 import { fakeMember, sendJson } from './support/fakes.js';
 import type { FakeMember } from './support/fakes.js';

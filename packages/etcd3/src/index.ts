@@ -128,9 +128,9 @@ export type { Failure, FailureName } from './messages/errors.js';
 
 // The JSON encoding of the gateway
 export { writeJsonInParts, writeJsonResultInParts } from './json/parts.js';
-export { JsonError } from './json/parse.js';
+export { JsonError } from './json/cursor.js';
 export { readJson, readJsonMessages, readJsonResult } from './json/read.js';
-export { JsonValueScanner } from './json/value-end.js';
+export { JsonValueScanner } from './json/value-scanner.js';
 export type { JsonMessages } from './json/read.js';
 export {
   httpStatusOf,
@@ -145,8 +145,8 @@ export { DatabaseError } from './database/layout.js';
 export { DatabaseFile } from './database/write.js';
 export type { DatabaseContent } from './database/write.js';
 export { DatabaseReader, declaredDatabaseSize } from './database/read.js';
-export { RevisionError, hashHistory, summarizeDatabase } from './database/figures.js';
-export type { HistoryHash, Summary } from './database/figures.js';
+export { RevisionError, hashHistory, summarizeDatabase } from './database/summary.js';
+export type { HistoryHash, Summary } from './database/summary.js';
 export type { DatabaseReaderOptions } from './database/read.js';
 export { formatMemberJson } from './database/records.js';
 export type { Progress, StoredLease, StoredMember, StoredRevision } from './database/records.js';
@@ -163,13 +163,13 @@ export {
 export {
   /** @deprecated Use `JsonValueScanner`. */
   JsonValueScanner as ValueEnd,
-} from './json/value-end.js';
+} from './json/value-scanner.js';
 export {
   /** @deprecated Use `hashHistory`. */
   hashHistory as historyHashOf,
   /** @deprecated Use `summarizeDatabase`. */
   summarizeDatabase as summaryOf,
-} from './database/figures.js';
+} from './database/summary.js';
 export {
   /** @deprecated Use `formatMemberJson`. */
   formatMemberJson as memberText,

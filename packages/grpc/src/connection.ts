@@ -1,7 +1,7 @@
 // One HTTP/2 connection (RFC 9113). Checks that each frame is allowed at this point, and dispatches it.
 import type { Socket } from 'node:net';
-import { FloodGuard } from './flood-guard.js';
-import { FrameReader } from './frame-reader.js';
+import { FloodGuard } from './guards/flood-guard.js';
+import { FrameReader } from './framing/frame-reader.js';
 import {
   ConnectionError,
   frameBytesMax,
@@ -17,12 +17,12 @@ import {
   defaultWindowSize,
   windowMax,
   stripPadding,
-} from './frames.js';
+} from './framing/frames.js';
 import { HeaderBlocks, headerListBytesMax } from './header-blocks.js';
-import type { GrpcOptions } from './options.js';
-import { PingPolicy } from './ping-rule.js';
-import { Sender } from './sender.js';
-import { Streams, connectionWindow, streamWindow } from './streams.js';
+import type { GrpcOptions } from './api/options.js';
+import { PingPolicy } from './guards/ping-policy.js';
+import { Sender } from './streams/sender.js';
+import { Streams, connectionWindow, streamWindow } from './streams/streams.js';
 
 /** How much output a client may leave unread, which bounds the replies to its control frames. */
 const unreadBytesMax = 4 * 1024 * 1024;

@@ -1,10 +1,10 @@
 // Assembles header blocks from HEADERS and CONTINUATION frames, and decodes them. Clients send the
 // same block repeatedly, so decoded blocks are cached by their bytes for as long as the HPACK table
 // is unchanged.
-import { ConnectionError, http2Error } from './frames.js';
+import { ConnectionError, http2Error } from './framing/frames.js';
 import { HpackDecoder, HpackError } from './hpack/decoder.js';
-import type { Services } from './methods.js';
-import { RequestHead } from './request-head.js';
+import type { Services } from './api/methods.js';
+import { RequestHead } from './streams/request-head.js';
 
 /** The protocol's default table size, which does not have to be announced to clients. */
 const tableBytesMax = 4_096;

@@ -1,6 +1,6 @@
 // HTTP/2 frames and header blocks, for proxies between a client and a server.
-export { FrameReader, clientPreface } from './frame-reader.js';
-export type { FrameHandler } from './frame-reader.js';
+export { FrameReader, clientPreface } from './framing/frame-reader.js';
+export type { FrameHandler } from './framing/frame-reader.js';
 export {
   frameFlag,
   frameHeadBytes,
@@ -12,8 +12,8 @@ export {
   stripPadding,
   writeFrameHead,
   writeStreamId,
-} from './frames.js';
-export { errorTrailersFrame, headerFrames, trailersOnlyFrame } from './answers.js';
+} from './framing/frames.js';
+export { errorTrailersFrame, headerFrames, trailersOnlyFrame } from './framing/response-frames.js';
 export { HpackDecoder } from './hpack/decoder.js';
 
 // Deprecated aliases for names that earlier releases exported.
@@ -26,10 +26,10 @@ export {
   settingId as setting,
   /** @deprecated Use `stripPadding`. */
   stripPadding as withoutPadding,
-} from './frames.js';
+} from './framing/frames.js';
 export {
   /** @deprecated Use `errorTrailersFrame`. */
   errorTrailersFrame as failureFrame,
   /** @deprecated Use `trailersOnlyFrame`. */
   trailersOnlyFrame as refusalFrame,
-} from './answers.js';
+} from './framing/response-frames.js';

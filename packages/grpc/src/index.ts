@@ -1,6 +1,6 @@
 // A gRPC server on raw sockets: HTTP/2 frames, header compression, calls and streams.
-export { GrpcError, grpcStatus } from './status.js';
-export { checkSendLength } from './sent-limit.js';
+export { GrpcError, grpcStatus } from './api/status.js';
+export { checkSendLength } from './api/send-limit.js';
 export { serveGrpc } from './serve.js';
 export type {
   Call,
@@ -11,7 +11,7 @@ export type {
   StreamCall,
   StreamMethod,
   UnaryMethod,
-} from './methods.js';
+} from './api/methods.js';
 export type {
   CallObserver,
   GrpcConnection,
@@ -19,14 +19,14 @@ export type {
   HttpResponse,
   HttpHandler,
   HttpRequest,
-} from './options.js';
+} from './api/options.js';
 
 // Deprecated aliases for names that earlier releases exported.
 export {
   /** @deprecated Use `checkSendLength`. */
   checkSendLength as refusalOfLength,
-} from './sent-limit.js';
+} from './api/send-limit.js';
 export type {
   /** @deprecated Use `HttpResponse`. */
   HttpResponse as HttpAnswer,
-} from './options.js';
+} from './api/options.js';

@@ -2,8 +2,8 @@
 import type { Socket } from 'node:net';
 import type { Timer } from '@corral/kit';
 import { Connection } from './connection.js';
-import { Keepalive } from './keepalive.js';
-import type { GrpcConnection, GrpcOptions } from './options.js';
+import { Keepalive } from './guards/keepalive.js';
+import type { GrpcConnection, GrpcOptions } from './api/options.js';
 
 const defaultKeepaliveIntervalMs = 2 * 60 * 60 * 1_000;
 const defaultKeepaliveTimeoutMs = 20_000;

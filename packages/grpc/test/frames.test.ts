@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { clientPreface } from '../src/frame-reader.js';
-import { frameFlag, buildFrame, frameType } from '../src/frames.js';
+import { clientPreface } from '../src/framing/frame-reader.js';
+import { frameFlag, buildFrame, frameType } from '../src/framing/frames.js';
 import {
   RawClient,
   dataFrame,

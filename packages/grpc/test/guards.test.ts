@@ -2,7 +2,7 @@
 // call before it harms others.
 import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
-import { frameFlag, buildFrame, frameType } from '../src/frames.js';
+import { frameFlag, buildFrame, frameType } from '../src/framing/frames.js';
 import {
   RawClient,
   dataFrame,

@@ -2,7 +2,7 @@
 // syntax the command uses is the primary. It is changed first, and it determines the output and the
 // error messages.
 import type { Permissions } from '../auth.js';
-import type { EtcdClientOptions } from '../client.js';
+import type { EtcdClientOptions } from '../sender.js';
 import { errorText } from '../command-line/error-text.js';
 import type { Io } from '../command-line/io.js';
 import { ClientError } from '../errors.js';
@@ -14,8 +14,8 @@ import {
   createLauncher,
   v2Warnings,
   v3Warnings,
-} from './open-keys.js';
-import type { Launcher } from './open-keys.js';
+} from './unprotected-keys.js';
+import type { Launcher } from './unprotected-keys.js';
 import { V2Accounts } from './v2-accounts.js';
 import { V3Accounts } from './v3-accounts.js';
 

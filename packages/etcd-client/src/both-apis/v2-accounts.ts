@@ -1,13 +1,13 @@
 // Implements `Accounts` for the v2 API.
 import type { Permissions } from '../auth.js';
-import type { CallOptions, EtcdClientOptions } from '../client.js';
+import type { CallOptions, EtcdClientOptions } from '../sender.js';
 import { isEtcdError } from '../errors.js';
 import { EtcdClient } from '../etcd-client.js';
 import { changed, guestName, rootName, skipped, unchanged, unlessMissing } from './accounts.js';
 import type { Accounts, Change, Grant, Outcome } from './accounts.js';
 import type { PermissionChange, RolesChange } from './accounts.js';
-import { guestPermissions } from './open-keys.js';
-import { isApiMissingError, httpStatusOf } from './served.js';
+import { guestPermissions } from './unprotected-keys.js';
+import { isApiMissingError, httpStatusOf } from './api-detection.js';
 
 const accesses = ['read', 'write'] as const;
 

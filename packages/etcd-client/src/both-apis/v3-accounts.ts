@@ -1,13 +1,13 @@
 // Implements `Accounts` for the v3 API.
 import { failures } from '@corral/etcd3';
-import type { CallOptions, EtcdClientOptions } from '../client.js';
+import type { CallOptions, EtcdClientOptions } from '../sender.js';
 import { Etcd3Caller } from '../v3/caller.js';
 import { isEtcd3Failure } from '../v3/errors.js';
 import { changed, guestName, rootName, skipped, unchanged, unlessMissing } from './accounts.js';
 import type { Accounts, Change, Grant, Outcome } from './accounts.js';
 import type { PermissionChange, RolesChange } from './accounts.js';
 import { rangeToPattern, patternToRange, formatRange } from './key-patterns.js';
-import { isApiMissingError, reportsV3 } from './served.js';
+import { isApiMissingError, reportsV3 } from './api-detection.js';
 
 const permTypes = { read: 0, write: 1, readWrite: 2 } as const;
 

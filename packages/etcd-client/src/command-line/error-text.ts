@@ -1,6 +1,6 @@
 // Formats a failed call for the command line.
 import { errorMessage } from '@corral/kit';
-import type { Attempt } from '../client.js';
+import type { Attempt } from '../sender.js';
 import { ClientError } from '../errors.js';
 
 /** Returns a one-line error message, which is the server's own message if there is one. */

@@ -3,7 +3,7 @@
 import { spawnSync } from 'node:child_process';
 import { describeLimit, decodeRawText } from '@corral/kit';
 import { inputBytesMax } from './io.js';
-import { exitBySignal } from './own-process.js';
+import { exitBySignal } from './process-io.js';
 
 export class StandardInput {
   #chunks: AsyncIterator<Buffer> | undefined;

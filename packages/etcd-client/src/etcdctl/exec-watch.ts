@@ -1,7 +1,7 @@
 // The `exec-watch` command, which starts a program for every change to a key. It runs until
 // interrupted and does not wait for the programs (etcdctl 2.3, `exec-watch --help`).
 import { posix } from 'node:path';
-import type { KeyResponse } from '../answers.js';
+import type { KeyResponse } from '../responses.js';
 import { errorMessage } from '@corral/kit';
 import { readNumber } from './flags.js';
 import { EtcdctlExit } from './context.js';

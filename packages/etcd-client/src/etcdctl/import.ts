@@ -3,7 +3,7 @@
 // skipped. Short TTLs are extended so that a key survives until its owner renews it (etcd 2.3
 // documentation, 04_to_2_snapshot_migration.md).
 import { TooLargeError, decodeText, errorMessage, readLimited, systemClock } from '@corral/kit';
-import { parseJson } from '../answers.js';
+import { parseJson } from '../responses.js';
 import { readNumber } from './flags.js';
 import { EtcdctlExit } from './context.js';
 import type { CommandContext } from './context.js';

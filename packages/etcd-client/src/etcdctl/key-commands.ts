@@ -1,6 +1,6 @@
 // The v2 commands that read, write and watch keys.
 import { posix } from 'node:path';
-import type { KeyResponse } from '../answers.js';
+import type { KeyResponse } from '../responses.js';
 import { errorText } from '../command-line/error-text.js';
 import { EtcdApiError, isEtcdError } from '../errors.js';
 import type { SetOptions } from '../keys.js';

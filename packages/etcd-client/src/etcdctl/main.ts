@@ -1,6 +1,6 @@
 // The entry point of etcdctl.
 import { readRawEnv } from '@corral/kit';
-import { exitBySignal, createProcessIo } from '../command-line/own-process.js';
+import { exitBySignal, createProcessIo } from '../command-line/process-io.js';
 import { StandardInput } from '../command-line/standard-input.js';
 
 const interrupted = new AbortController();
@@ -42,7 +42,7 @@ const args =
   ) ?? process.exit(1);
 
 // Each API has its own client and commands, which are loaded only when needed.
-const apiSelection = selectedApi === undefined ? await import('./which-api.js') : undefined;
+const apiSelection = selectedApi === undefined ? await import('./select-api.js') : undefined;
 if ((selectedApi ?? apiSelection?.selectApi(args)) === '3') {
   process.exitCode = await runV3();
 } else {

@@ -1,10 +1,10 @@
 // The `member` and `cluster-health` commands.
 import { errorMessage, systemClock, systemErrorCode } from '@corral/kit';
-import { parseJson } from '../answers.js';
+import { parseJson } from '../responses.js';
 import { ClientError } from '../errors.js';
 import type { MemberInfo } from '../members.js';
-import { Connections } from '../request.js';
-import type { HttpResult } from '../request.js';
+import { Connections } from '../connections.js';
+import type { HttpResult } from '../connections.js';
 import { unavailableReason } from './unavailable.js';
 import { EtcdctlExit, rejectArgs, formatServerError } from './context.js';
 import type { CommandContext } from './context.js';

@@ -1,5 +1,5 @@
 // The output formats of the v2 etcdctl: simple, extended and json.
-import type { EtcdNode, KeyResponse } from '../answers.js';
+import type { EtcdNode, KeyResponse } from '../responses.js';
 
 export type OutputFormat = 'simple' | 'extended' | 'json';
 

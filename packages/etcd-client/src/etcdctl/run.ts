@@ -5,8 +5,8 @@ import type { Io } from '../command-line/io.js';
 import { formatStartError, storeProgram } from '../command-line/store-program.js';
 import { EtcdApiError } from '../errors.js';
 import { EtcdClient } from '../etcd-client.js';
-import type { CallOptions } from '../client.js';
-import type { HttpRequest } from '../request.js';
+import type { CallOptions } from '../sender.js';
+import type { HttpRequest } from '../connections.js';
 import { runAuth } from './auth-commands.js';
 import { commands } from './command-table.js';
 import { runExecWatch } from './exec-watch.js';
@@ -14,14 +14,14 @@ import { EtcdctlUsageError, parseCommandLine, readDuration } from './flags.js';
 import type { ParsedCommandLine } from './flags.js';
 import { commandHelp, globalHelp, version } from './help.js';
 import { runImport } from './import.js';
-import { readEndpoints, readTls } from './reach.js';
+import { readEndpoints, readTls } from './connection-settings.js';
 import { runKeyCommand } from './key-commands.js';
 import { runClusterHealth, runMember } from './member-commands.js';
 
 import { EtcdctlExit } from './context.js';
 import type { CommandContext } from './context.js';
 import { isUnavailable, lacksV2, unavailableText } from './unavailable.js';
-import { noSuchTopicError, requestedHelp } from './wanted-help.js';
+import { noSuchTopicError, requestedHelp } from './requested-help.js';
 
 /** Thrown when a command finds that the cluster has no v2 API, before it has sent a request of its own. */
 class MissingV2Exit extends EtcdctlExit {}

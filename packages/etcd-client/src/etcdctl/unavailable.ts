@@ -1,6 +1,6 @@
 // The messages that the v2 etcdctl prints when no endpoint responds.
 import { errorMessage, systemErrorCode } from '@corral/kit';
-import type { Attempt } from '../client.js';
+import type { Attempt } from '../sender.js';
 import { ClientError } from '../errors.js';
 
 export function isUnavailable(error: unknown): error is ClientError {

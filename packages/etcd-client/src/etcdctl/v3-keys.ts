@@ -1,11 +1,11 @@
 // The v3 half of `get` and `watch`, which cover the keys of both APIs while ETCDCTL_API is unset.
 import { failures } from '@corral/etcd3';
-import { isApiMissingError, reportsV3 } from '../both-apis/served.js';
+import { isApiMissingError, reportsV3 } from '../both-apis/api-detection.js';
 import { toByteString } from '../command-line/bytes.js';
 import { errorText } from '../command-line/error-text.js';
 import type { EtcdApiError } from '../errors.js';
-import { createDisplay } from '../etcdctl3/display.js';
-import { watchRenderers } from '../etcdctl3/watch.js';
+import { createDisplay } from '../etcdctl3/cli/display.js';
+import { watchRenderers } from '../etcdctl3/commands/watch.js';
 import { Etcd3Caller } from '../v3/caller.js';
 import { isEtcd3Failure } from '../v3/errors.js';
 import { watchResponses } from '../v3/watch.js';

@@ -5,32 +5,41 @@ import { failures } from '@corral/etcd3';
 import { BothAccounts } from '../both-apis/both-accounts.js';
 import { Etcd3Caller } from '../v3/caller.js';
 import { isEtcd3Failure } from '../v3/errors.js';
-import { runCheckPerf } from './check-perf.js';
-import { etcdctl, dualApiEtcdctl } from './command-set.js';
-import type { CommandSet } from './command-set.js';
-import { commandFlags, lookUpCommand, commands, isOffline } from './command-table.js';
-import type { CommandName } from './command-table.js';
-import { readConnectionOptions, resolveEndpoints } from './connect.js';
+import { runCheckPerf } from './commands/check-perf.js';
+import { etcdctl, dualApiEtcdctl } from './cli/command-set.js';
+import type { CommandSet } from './cli/command-set.js';
+import { commandFlags, lookUpCommand, commands, isOffline } from './cli/command-table.js';
+import type { CommandName } from './cli/command-table.js';
+import { readConnectionOptions, resolveEndpoints } from './cli/connection-settings.js';
 import { errorText, formatEndpointErrors } from '../command-line/error-text.js';
-import { Exit, exitCodes } from './exit.js';
-import type { Context } from './context.js';
+import { Exit, exitCodes } from './cli/exit.js';
+import type { Context } from './cli/context.js';
 import type { Io } from '../command-line/io.js';
-import { createDisplay } from './display.js';
-import { runDowngrade } from './downgrade.js';
-import * as endpoints from './endpoint-commands.js';
-import { findCommand } from './find-command.js';
-import { UsageExit, parseArgs } from './flags.js';
-import { conflictingVariable, helpFlag, applyV2Username, applyVariables } from './global-flags.js';
-import { globalHelp, helpText, version } from './help.js';
-import * as keys from './key-commands.js';
-import * as leases from './lease-commands.js';
-import { runElect, runLock } from './lock-commands.js';
-import * as members from './member-commands.js';
-import { runMakeMirror } from './mirror.js';
-import { runSnapshotRestore, runSnapshotSave, runSnapshotStatus } from './snapshot-commands.js';
-import { runTxn } from './txn.js';
-import * as users from './user-commands.js';
-import { runWatch } from './watch.js';
+import { createDisplay } from './cli/display.js';
+import { runDowngrade } from './commands/downgrade.js';
+import * as endpoints from './commands/endpoint-commands.js';
+import { findCommand } from './cli/find-command.js';
+import { UsageExit, parseArgs } from './cli/flags.js';
+import {
+  conflictingVariable,
+  helpFlag,
+  applyV2Username,
+  applyVariables,
+} from './cli/global-flags.js';
+import { globalHelp, helpText, version } from './cli/help.js';
+import * as keys from './commands/key-commands.js';
+import * as leases from './commands/lease-commands.js';
+import { runElect, runLock } from './commands/lock-commands.js';
+import * as members from './commands/member-commands.js';
+import { runMakeMirror } from './commands/make-mirror.js';
+import {
+  runSnapshotRestore,
+  runSnapshotSave,
+  runSnapshotStatus,
+} from './commands/snapshot-commands.js';
+import { runTxn } from './commands/txn.js';
+import * as users from './commands/user-commands.js';
+import { runWatch } from './commands/watch.js';
 
 const handlers: Readonly<Record<CommandName, (context: Context) => Promise<void>>> = {
   'alarm disarm': endpoints.runAlarmDisarm,

@@ -1,8 +1,8 @@
 // The etcdutl commands and their flags. Both the parser and the help output use this table.
-import type { CommandSet } from '../etcdctl3/command-set.js';
-import { commandFlags } from '../etcdctl3/command-table.js';
-import type { Command } from '../etcdctl3/command-table.js';
-import { bool, int, text } from '../etcdctl3/flags.js';
+import type { CommandSet } from '../etcdctl3/cli/command-set.js';
+import { commandFlags } from '../etcdctl3/cli/command-table.js';
+import type { Command } from '../etcdctl3/cli/command-table.js';
+import { bool, int, text } from '../etcdctl3/cli/flags.js';
 
 const commands = {
   defrag: {

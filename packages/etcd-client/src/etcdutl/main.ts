@@ -1,5 +1,5 @@
 // The entry point of etcdutl.
-import { createProcessIo } from '../command-line/own-process.js';
+import { createProcessIo } from '../command-line/process-io.js';
 import { runEtcdutl } from './run.js';
 
 const processIo = createProcessIo(process);

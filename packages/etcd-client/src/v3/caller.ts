@@ -3,13 +3,13 @@
 // expired.
 import { failures, readJson, readJsonResult, rpcs, writeJson } from '@corral/etcd3';
 import type { MessageOf, Rpc, RpcName, Sparse } from '@corral/etcd3';
-import { parseJson } from '../answers.js';
+import { parseJson } from '../responses.js';
 import { isUnknownPath, v3Rules } from '../api-rules.js';
-import { EtcdSender } from '../client.js';
-import type { EndpointResponse, CallOptions, EtcdClientOptions } from '../client.js';
+import { EtcdSender } from '../sender.js';
+import type { EndpointResponse, CallOptions, EtcdClientOptions } from '../sender.js';
 import { ClientError } from '../errors.js';
-import { Connections } from '../request.js';
-import type { ResponseStream, Exchange } from '../request.js';
+import { Connections } from '../connections.js';
+import type { ResponseStream, Exchange } from '../connections.js';
 import {
   Etcd3ApiError,
   isEtcd3Failure,

@@ -3,7 +3,7 @@ import type { RpcName } from '@corral/etcd3';
 import { toByteString, toKeyValue, toOptionalKeyValue, toKeyRange } from './bytes.js';
 import type { Bytes, KeyValue, Range } from './bytes.js';
 import { Etcd3Caller } from './caller.js';
-import type { CallOptions } from '../client.js';
+import type { CallOptions } from '../sender.js';
 import type { CallResult, Etcd3Options, RequestOf } from './caller.js';
 import { Lease } from './lease.js';
 import { enqueueAndWait } from './lock.js';

@@ -17,7 +17,7 @@ import {
 import type { Failure, Rpc } from '@corral/etcd3';
 import { MessageSplitter, frameMessage } from '@corral/grpc/messages';
 import { serverIdentityOptions, systemClock, unbracketHost } from '@corral/kit';
-import { Connections } from '../request.js';
+import { Connections } from '../connections.js';
 import type {
   ConnectionOptions,
   Exchange,
@@ -25,7 +25,7 @@ import type {
   HttpRequest,
   HttpResult,
   OpenResult,
-} from '../request.js';
+} from '../connections.js';
 
 type AnyRpc = Rpc<object, object>;
 type Session = ClientHttp2Session | 'no http2' | Error;

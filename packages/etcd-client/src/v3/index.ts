@@ -10,7 +10,7 @@ export type {
   ReadOptions,
 } from './etcd3-client.js';
 export type { Bytes, KeyValue, Range } from './bytes.js';
-export type { CallOptions } from '../client.js';
+export type { CallOptions } from '../sender.js';
 export type { CallResult, Etcd3Options, RequestOf } from './caller.js';
 export type { Condition, Operation, OperationResult, Transaction } from './transaction.js';
 export type { WatchEvent, WatchOptions } from './watch.js';

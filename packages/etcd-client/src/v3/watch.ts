@@ -8,7 +8,7 @@ import { toKeyValue, toOptionalKeyValue, toKeyRange } from './bytes.js';
 import type { KeyValue, Range } from './bytes.js';
 import type { Etcd3Caller, RequestOf } from './caller.js';
 import { Etcd3ApiError, isEtcd3Failure, staleTokenMessages } from './errors.js';
-import { combineSignals, monitoredStream } from './listen.js';
+import { combineSignals, monitoredStream } from './monitored-stream.js';
 
 export type WatchOptions = {
   /** The first revision to report. By default, the watch reports changes made after the first call to `next()`. */

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { rpcs } from '@corral/etcd3';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { evaluatePerf } from '../../src/etcdctl3/check-perf.js';
+import { evaluatePerf } from '../../src/etcdctl3/commands/check-perf.js';
 import type { Io } from '../../src/command-line/io.js';
 import { runEtcdctl3 } from '../../src/etcdctl3/run.js';
 import type { RunResult } from '../support/etcdctl.js';

@@ -1,7 +1,7 @@
 // Creates v2 and v3 clients that are closed when the test ends, and waits for conditions.
 import { poll, systemClock } from '@corral/kit';
 import { onTestFinished } from 'vitest';
-import type { EtcdClientOptions } from '../../src/client.js';
+import type { EtcdClientOptions } from '../../src/sender.js';
 import { EtcdClient } from '../../src/etcd-client.js';
 import { Etcd3Client } from '../../src/v3/index.js';
 

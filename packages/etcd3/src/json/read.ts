@@ -10,8 +10,8 @@ import type { Field, MessageTable } from '../wire/field.js';
 import { protoNameOf } from '../wire/field.js';
 import { readBase64 } from './base64.js';
 import { readInteger } from './integer.js';
-import { JsonCursor, JsonError, isDigit } from './parse.js';
-import { JsonValueScanner } from './value-end.js';
+import { JsonCursor, JsonError, isDigit } from './cursor.js';
+import { JsonValueScanner } from './value-scanner.js';
 
 /**
  * Decodes a complete body. As in etcd, an empty body yields a message of zero values, and anything

@@ -3,8 +3,8 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
-import { clientPreface } from '../../src/frame-reader.js';
-import { frameFlag, buildFrame, frameType } from '../../src/frames.js';
+import { clientPreface } from '../../src/framing/frame-reader.js';
+import { frameFlag, buildFrame, frameType } from '../../src/framing/frames.js';
 import { HpackDecoder } from '../../src/hpack/decoder.js';
 import { encodeFields } from '../../src/hpack/encoder.js';
 

@@ -1,0 +1,37 @@
+// Detects whether the cluster that a command targets also serves the other API.
+import { parseJson } from '../responses.js';
+import { EtcdSender } from '../sender.js';
+import type { Attempt, EtcdClientOptions } from '../sender.js';
+import { ClientError } from '../errors.js';
+import { Etcd3ApiError } from '../v3/errors.js';
+
+const grpcUnimplemented = 12;
+
+/**
+ * Whether the server reports version 3 or later. This is checked before a v3 call, because a client
+ * with a certificate uses gRPC and cannot distinguish a server without gRPC from one that is down.
+ */
+export async function reportsV3(options: EtcdClientOptions, signal: AbortSignal): Promise<boolean> {
+  const sender = new EtcdSender({ ...options, rounds: 1 });
+  try {
+    const request = { method: 'GET', path: '/version', signal } as const;
+    const { body } = await sender.send(request, { idempotent: true });
+    const version = parseJson(body)?.['etcdserver'];
+    return typeof version === 'string' && Number.parseInt(version, 10) >= 3;
+  } finally {
+    sender.close();
+  }
+}
+
+/** Whether a call failed because the server lacks its API, or the JSON gateway of the v3 API. */
+export function isApiMissingError(error: unknown): boolean {
+  if (error instanceof Etcd3ApiError) return error.status === grpcUnimplemented;
+  if (!(error instanceof ClientError)) return false;
+  const attempts = (error.details['attempts'] ?? []) as readonly Attempt[];
+  return attempts.some(({ lacksApi }) => lacksApi === true);
+}
+
+/** Returns the HTTP status with which the v2 API rejected a request. */
+export function httpStatusOf(error: unknown): unknown {
+  return error instanceof ClientError ? error.details['status'] : undefined;
+}

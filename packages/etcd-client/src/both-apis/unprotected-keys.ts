@@ -1,0 +1,168 @@
+// The warnings that `auth enable` prints about keys that remain accessible without a password.
+import { failures } from '@corral/etcd3';
+import { shellQuote } from '@corral/kit';
+import type { Permissions } from '../auth.js';
+import type { CallOptions } from '../sender.js';
+import { errorText } from '../command-line/error-text.js';
+import type { EtcdClient } from '../etcd-client.js';
+import { isEtcd3Failure } from '../v3/errors.js';
+import type { Etcd3Client } from '../v3/etcd3-client.js';
+import { guestName } from './accounts.js';
+import type { Accounts } from './accounts.js';
+import { isApiMissingError, httpStatusOf } from './api-detection.js';
+
+type Api = Accounts['api'];
+
+/** Returns the command prefix that runs etcdctl with the given API, for use in suggested commands. */
+export type Launcher = (api: Api) => string;
+
+export function createLauncher(etcdctl: string): Launcher {
+  return (api) => `ETCDCTL_API=${api.slice(1)} ${etcdctl}`;
+}
+
+/**
+ * `corral etcdctl` puts its own command line in this variable, because a bare `etcdctl` would not
+ * find the cluster.
+ */
+export const commandVariable = 'CORRAL_ETCDCTL_COMMAND';
+
+const defaultLauncher = createLauncher('etcdctl');
+
+export const gatewayWarning =
+  "v3 keys may remain unprotected: the server's JSON gateway is disabled, so the v3 API " +
+  'was not changed';
+
+const allKeys: Permissions = { read: ['/*'], write: ['/*'] };
+const noKeys: Permissions = { read: [], write: [] };
+
+/** Returns the permissions that v2 requests without credentials have once authentication is enabled. */
+export async function guestPermissions(
+  { auth }: EtcdClient,
+  callOptions: CallOptions = {},
+): Promise<Permissions> {
+  try {
+    return (await auth.role(guestName, callOptions)).permissions;
+  } catch (error) {
+    if (httpStatusOf(error) !== 404) throw error;
+    // Enabling authentication creates the guest role with access to all keys.
+    return (await auth.isEnabled(callOptions)) ? noKeys : allKeys;
+  }
+}
+
+/**
+ * `disabledReason` says why authentication remains off in v2, if it does. `guest` is undefined if
+ * the guest role cannot be read.
+ */
+export function v2Warnings(
+  disabledReason: string | undefined,
+  guest: Permissions | undefined,
+  launcher?: Launcher,
+): readonly string[] {
+  const asRoot = `${launcher?.('v2') ?? 'etcdctl'} -u root`;
+  const guestGrants = groupByPattern(guest ?? allKeys);
+  const revokeCommands = guestGrants.map(
+    ({ pattern, accesses }) =>
+      `${asRoot} role revoke guest --path ${shellQuote(pattern)} --${accesses.join('')}`,
+  );
+  if (disabledReason !== undefined) {
+    const commands = [...enableAuthCommands('v2', launcher), ...revokeCommands];
+    return [formatAdvice(`all v2 keys remain unprotected: ${disabledReason}`, commands)];
+  }
+  if (guest === undefined) {
+    const problem =
+      'the v2 keys that the guest role can access remain unprotected (all keys, unless you ' +
+      'changed that role)';
+    return [
+      `${problem}. To list them:\n  ${asRoot} role get guest\n${formatProtectCommands(revokeCommands)}`,
+    ];
+  }
+  if (guestGrants.length === 0) return [];
+  const keys = guestGrants.map(({ pattern, accesses }) => `${pattern} (${accesses.join(', ')})`);
+  return [
+    formatAdvice(
+      `these v2 keys remain accessible through the guest role: ${keys.join(', ')}`,
+      revokeCommands,
+    ),
+  ];
+}
+
+/** `disabledReason` says why authentication remains off in v3, if it does. */
+export function v3Warnings(
+  disabledReason: string | undefined,
+  launcher?: Launcher,
+): readonly string[] {
+  if (disabledReason === undefined) return [];
+  const membersNote = 'Members can be changed through v3 without a password, as in etcd 3.4';
+  const problem = `all v3 keys remain unprotected: ${disabledReason}. ${membersNote}`;
+  return [formatAdvice(problem, enableAuthCommands('v3', launcher))];
+}
+
+/**
+ * Returns the warnings for an `auth enable` that affects only `api`. Call it before running that
+ * command, because afterwards these clients cannot read the v2 roles without credentials.
+ */
+export async function openKeyWarnings(
+  api: Api,
+  clients: { readonly v2: EtcdClient; readonly v3: Etcd3Client | undefined },
+  etcdctl: string,
+): Promise<readonly string[]> {
+  const launcher = createLauncher(etcdctl);
+  const disabledReason = 'ETCDCTL_API is set';
+  const checkV2 = async (): Promise<readonly string[]> => {
+    if (await clients.v2.auth.isEnabled()) return v2Warnings(undefined, undefined, launcher);
+    return v2Warnings(
+      api === 'v2' ? undefined : disabledReason,
+      await guestPermissions(clients.v2),
+      launcher,
+    );
+  };
+  const checkV3 = async (): Promise<readonly string[]> => {
+    if (api === 'v3' || clients.v3 === undefined) return [];
+    await clients.v3.get('health');
+    return v3Warnings(disabledReason, launcher);
+  };
+  const warnings = await Promise.all([
+    checkV2().catch((error: unknown) => uncheckedWarnings('v2', error)),
+    checkV3().catch((error: unknown) => uncheckedWarnings('v3', error)),
+  ]);
+  return warnings.flat();
+}
+
+/**
+ * Warns that `api` could not be checked. An API that is not served or that requires a user has no
+ * unprotected keys, and needs no warning.
+ */
+function uncheckedWarnings(api: Api, error: unknown): readonly string[] {
+  if (isApiMissingError(error) || httpStatusOf(error) === 404) return [];
+  if (isEtcd3Failure(error, failures.emptyUserName)) return [];
+  return [`${api} keys may remain unprotected: could not check that API: ${errorText(error)}`];
+}
+
+function groupByPattern(
+  permissions: Permissions,
+): readonly { readonly pattern: string; readonly accesses: readonly string[] }[] {
+  return [...new Set([...permissions.read, ...permissions.write])].map((pattern) => ({
+    pattern,
+    accesses: (['read', 'write'] as const).filter((access) =>
+      permissions[access].includes(pattern),
+    ),
+  }));
+}
+
+function enableAuthCommands(api: Api, launcher = defaultLauncher): readonly string[] {
+  return [`${launcher(api)} user add root`, `${launcher(api)} auth enable`];
+}
+
+function formatAdvice(problem: string, commands: readonly string[]): string {
+  return `${problem}. ${formatProtectCommands(commands)}`;
+}
+
+function formatProtectCommands(commands: readonly string[]): string {
+  return ['To protect them:', ...commands].join('\n  ');
+}
+
+// Deprecated aliases for names that earlier releases exported.
+export {
+  /** @deprecated Use `createLauncher`. */
+  createLauncher as launcherOf,
+};

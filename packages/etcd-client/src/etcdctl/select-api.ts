@@ -1,0 +1,125 @@
+// Decides which API an etcdctl command line is meant for.
+import type { Io } from '../command-line/io.js';
+import { commands, groups } from './command-table.js';
+import { parseCommandLine } from './flags.js';
+import { etcdctl, dualApiEtcdctl } from '../etcdctl3/cli/command-set.js';
+import { commandFlags, lookUpCommand, isOffline } from '../etcdctl3/cli/command-table.js';
+import { findCommand } from '../etcdctl3/cli/find-command.js';
+import { parseArgs } from '../etcdctl3/cli/flags.js';
+import { globalFlags, helpFlag } from '../etcdctl3/cli/global-flags.js';
+import { requestedHelp } from './requested-help.js';
+
+/** Values of ETCDCTL_API. */
+export type Api = '2' | '3';
+
+/**
+ * Selects the API by the command (`ls` is v2, `put` is v3). For a command that both APIs have,
+ * `variable` (the value of ETCDCTL_API) decides. If it is unset, the flags and arguments decide
+ * (`get --prefix a` and `get a b` are v3), and the default is v2.
+ */
+export function selectApi(argv: readonly string[], variable?: string): Api {
+  const args = argv[0] === 'help' ? argv.slice(1) : argv;
+  if (variable === undefined) {
+    // Either API's credential flags are accepted, so they decide only if the rest of the line fits
+    // both APIs.
+    const [fitsV2, fitsV3] = [matchV2(args, true) === 'all', isValidV3Command(args)];
+    if (fitsV2 !== fitsV3) return fitsV2 ? '2' : '3';
+  }
+  const [v2Match, v3Match] = [matchV2(args), matchV3(args)];
+  if (v2Match === 'no' || v3Match === 'no') return v2Match === 'no' && v3Match !== 'no' ? '3' : '2';
+  if (variable !== undefined) return variable === '3' ? '3' : '2';
+  return v2Match === 'command' && v3Match === 'all' ? '3' : '2';
+}
+
+/**
+ * Whether the command line is also valid in v3 and targets the same cluster there. v3 reads neither
+ * ETCDCTL_ENDPOINT nor ETCDCTL_PEERS.
+ */
+export function canFallBackToV3(args: readonly string[], environment: Io['environment']): boolean {
+  const v2OnlyVariables = [environment['ETCDCTL_ENDPOINT'], environment['ETCDCTL_PEERS']];
+  return !v2OnlyVariables.some(Boolean) && matchV3(args, true) === 'all';
+}
+
+/**
+ * Whether etcdctl handles the command without a cluster, as it does for help, the version and
+ * commands on files.
+ */
+export function needsNoStore(args: readonly string[], api: Api): boolean {
+  try {
+    if (api === '2') {
+      const parsed = parseCommandLine(args);
+      return (
+        parsed.global.has('version') ||
+        parsed.command === 'backup' ||
+        requestedHelp(parsed) !== undefined
+      );
+    }
+    const { name, rest } = findCommand(args);
+    const parsed = parseArgs(rest, [...commandFlags(name), ...globalFlags, helpFlag]);
+    const [topic = 'help'] = parsed.args;
+    return name === '' ? topic === 'help' : isOffline(name) || parsed.flags.bool('help');
+  } catch {
+    // etcdctl reports the usage error itself.
+    return false;
+  }
+}
+
+/**
+ * How well a command line matches an API. "no" means that the API lacks the command, "command" that
+ * it has the command, and "all" that it also accepts the flags and arguments.
+ */
+type Match = 'no' | 'command' | 'all';
+
+function matchV2(args: readonly string[], mayUseBothApis = false): Match {
+  const hasCommand = (name: string): boolean => name in commands || name in groups;
+  try {
+    const parsed = parseCommandLine(args, mayUseBothApis);
+    if (!hasCommand(parsed.command)) return 'no';
+    const argsMax = commands[parsed.command]?.argsUsage.match(/[<[]/g)?.length ?? 0;
+    // After a key, v2 treats an unknown flag as another argument. Nothing after "--" is a flag.
+    const literalArgCount = args.includes('--') ? args.length - args.indexOf('--') - 1 : 0;
+    const mayBeFlags = parsed.args.slice(0, parsed.args.length - literalArgCount);
+    const looksLikeV3 =
+      parsed.args.length > argsMax || mayBeFlags.some((arg) => /^--?\w/.test(arg));
+    return looksLikeV3 ? 'command' : 'all';
+  } catch {
+    const { name } = findCommand(args);
+    return name === '' || hasCommand(name) ? 'command' : 'no';
+  }
+}
+
+function matchV3(args: readonly string[], mayUseBothApis = false): Match {
+  if (findCommand(args, mayUseBothApis ? dualApiEtcdctl : etcdctl).name === '') return 'no';
+  return parseV3(args, mayUseBothApis) === undefined ? 'command' : 'all';
+}
+
+function isValidV3Command(args: readonly string[]): boolean {
+  const parsed = parseV3(args, true);
+  if (parsed === undefined || lookUpCommand(parsed.name) === undefined) return false;
+  // v2 takes peer URLs as a second argument, whereas v3 takes them as a flag.
+  return !(parsed.name.startsWith('member ') && parsed.args.length > 1);
+}
+
+function parseV3(
+  args: readonly string[],
+  mayUseBothApis: boolean,
+): { readonly name: string; readonly args: readonly string[] } | undefined {
+  const commandSet = mayUseBothApis ? dualApiEtcdctl : etcdctl;
+  const { name, rest } = findCommand(args, commandSet);
+  try {
+    return {
+      name,
+      args: parseArgs(rest, [...commandFlags(name), ...commandSet.globalFlags, helpFlag]).args,
+    };
+  } catch {
+    return undefined;
+  }
+}
+
+// Deprecated aliases for names that earlier releases exported.
+export {
+  /** @deprecated Use `selectApi`. */
+  selectApi as apiOf,
+  /** @deprecated Use `canFallBackToV3`. */
+  canFallBackToV3 as servesForV3,
+};

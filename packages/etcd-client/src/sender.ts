@@ -1,0 +1,278 @@
+// Endpoint failover, shared by the v2 and v3 clients. A sender tries the next endpoint when a
+// request was not accepted, and never retries a write whose outcome is unknown. A timeout counts as
+// an unknown outcome, never as a failure.
+import { backoff, errorMessage, systemClock } from '@corral/kit';
+import type { Clock } from '@corral/kit';
+import { Endpoints } from './endpoints.js';
+import { ClientError, EtcdApiError } from './errors.js';
+import type { ClientErrorCode } from './errors.js';
+import { parseError, parseJson } from './responses.js';
+import { Connections } from './connections.js';
+import type {
+  ConnectionOptions,
+  Exchange,
+  HttpResponse,
+  HttpFailure,
+  HttpRequest,
+} from './connections.js';
+import { isUnknownPath, v2Rules } from './api-rules.js';
+import type { ApiRules } from './api-rules.js';
+
+/** In a busy process, a timer may fire this much earlier than the clock says it should. */
+const timerSlackMs = 10;
+
+export type EtcdClientOptions = ConnectionOptions & {
+  /** Client URLs of members or proxies, in order of preference. */
+  readonly endpoints: readonly string[];
+  /** Timeout for one request, including all retries. Defaults to 10,000. */
+  readonly timeoutMs?: number;
+  /**
+   * Timeout for the response of a single endpoint (default: none). When it expires, a read moves on
+   * to the next endpoint, and a write has an unknown outcome.
+   */
+  readonly headerTimeoutMs?: number;
+  /**
+   * How many times each endpoint is tried while none accepts the request. By default, retries
+   * continue until the request times out. etcd's own client tries each once (etcd 2.3,
+   * client/client.go).
+   */
+  readonly rounds?: number;
+  /** Defaults to the system clock. */
+  readonly clock?: Clock | undefined;
+  /** A transport to use in place of HTTP connections, for example in a simulation. */
+  readonly exchange?: Exchange | undefined;
+};
+
+export type CallOptions = {
+  readonly signal?: AbortSignal | undefined;
+  /** Timeout for the whole call, including retries. */
+  readonly timeoutMs?: number | undefined;
+};
+
+/** An endpoint that did not accept a request, and the cause. */
+export type Attempt = {
+  readonly endpoint: string;
+  readonly cause: unknown;
+  /** True if the endpoint is an etcd that does not serve this API. */
+  readonly lacksApi?: boolean | undefined;
+};
+
+/**
+ * The most recent failure of an endpoint, which is either a transport failure or an error response
+ * that allows a retry.
+ */
+type EndpointFailure = {
+  readonly cause: unknown;
+  readonly kind: HttpFailure['kind'] | 'refused' | 'unserved';
+  readonly response?: EndpointResponse;
+  readonly lacksApi?: boolean;
+};
+
+/** Backoff between rounds. A leader election takes a moment, and a cluster that is starting takes longer. */
+const [pauseFirstMs, pauseMaxMs] = [20, 500];
+
+/** A response and the endpoint that sent it. */
+export type EndpointResponse = HttpResponse & { readonly endpoint: string };
+
+/**
+ * Sends each request to the first endpoint that accepts it. The keys, watch and members modules
+ * build on `send`. Applications use `EtcdClient` instead.
+ */
+export class EtcdSender {
+  readonly endpoints: Endpoints;
+  readonly connections: Exchange;
+  readonly clock: Clock;
+  /** The default timeout of a request. */
+  readonly timeoutMs: number;
+  readonly #headerTimeoutMs: number;
+  readonly #rounds: number;
+  readonly #rules: ApiRules;
+
+  constructor(options: EtcdClientOptions, rules: ApiRules = v2Rules) {
+    this.#rules = rules;
+    this.endpoints = new Endpoints(options.endpoints);
+    this.connections = options.exchange ?? new Connections(options);
+    this.clock = options.clock ?? systemClock;
+    this.timeoutMs = options.timeoutMs ?? 10_000;
+    this.#headerTimeoutMs = options.headerTimeoutMs ?? Infinity;
+    this.#rounds = options.rounds ?? Infinity;
+  }
+
+  /**
+   * Tries the endpoints in order, with a backoff between rounds, and returns the response of the
+   * first one that accepts the request. An `idempotent` request (a read) is also retried on the
+   * next endpoint if its response is lost, is a server error, or takes longer than the endpoint's
+   * share of the timeout. If no endpoint does better, the last server error is returned.
+   * Rejects with a `ClientError`: E_NO_ENDPOINT if no endpoint accepted the request, or
+   * E_UNKNOWN_OUTCOME if a write was sent and no response arrived. If the signal aborts, rejects
+   * with its reason. An aborted write may have been applied.
+   */
+  async send(
+    request: Omit<HttpRequest, 'timeoutMs'>,
+    options: { readonly idempotent: boolean; readonly timeoutMs?: number | undefined },
+  ): Promise<EndpointResponse> {
+    const deadline = this.clock.now() + (options.timeoutMs ?? this.timeoutMs);
+    const failures = new Map<string, EndpointFailure>();
+    const retryBackoff = backoff({ firstMs: pauseFirstMs, maxMs: pauseMaxMs });
+    for (let round = 1; ; round += 1) {
+      const roundStartedAt = this.clock.now();
+      const response = await this.#tryEachEndpoint(request, { ...options, deadline, failures });
+      if (response !== undefined) return response;
+      const pauseMs = retryBackoff.next();
+      const remainingMs = deadline - this.clock.now() - pauseMs;
+      // Retry a write only if there is time for a full round. A write that is cut off has an
+      // unknown outcome, which is less useful to the caller than a definite rejection.
+      const neededMs = options.idempotent ? 0 : this.clock.now() - roundStartedAt;
+      const isRetryFutile = [...failures.values()].every(
+        ({ kind }) => kind === 'unusable' || kind === 'unserved',
+      );
+      if (isRetryFutile || round >= this.#rounds || remainingMs <= neededMs) break;
+      await this.clock.sleep(pauseMs, { signal: request.signal }).catch(() => undefined);
+      request.signal?.throwIfAborted();
+    }
+    const lastRejection = [...failures.values()].findLast(({ response }) => response !== undefined);
+    const shouldReturnRejection = options.idempotent || lastRejection?.kind === 'unserved';
+    if (lastRejection?.response !== undefined && shouldReturnRejection)
+      return lastRejection.response;
+    const attempts: Attempt[] = [...failures].map(([endpoint, { cause, lacksApi }]) => ({
+      endpoint,
+      cause,
+      lacksApi,
+    }));
+    const tried = attempts.map(({ endpoint, cause }) => `${endpoint} (${errorMessage(cause)})`);
+    throw new ClientError(
+      'E_NO_ENDPOINT',
+      `no endpoint accepted ${request.method} ${request.path}: ` +
+        (tried.join(', ') || 'none given'),
+      { details: { tried, attempts, timedOut: deadline - this.clock.now() < timerSlackMs } },
+    );
+  }
+
+  /** Runs one round. `failures` holds the failures of earlier rounds and is updated with those of this round. */
+  async #tryEachEndpoint(
+    request: Omit<HttpRequest, 'timeoutMs'>,
+    options: {
+      readonly idempotent: boolean;
+      readonly deadline: number;
+      readonly failures: Map<string, EndpointFailure>;
+    },
+  ): Promise<EndpointResponse | undefined> {
+    const { idempotent, deadline, failures } = options;
+    const urls = [...this.endpoints.list()];
+    // Reserve no share of the timeout for an endpoint that was unreachable on its last attempt.
+    const needsTime = (url: string): boolean =>
+      !['not-sent', 'unusable'].includes(failures.get(url)?.kind ?? '');
+    for (const [i, endpoint] of urls.entries()) {
+      const remainingMs = deadline - this.clock.now();
+      if (remainingMs <= 0) break;
+      const laterEndpointCount = urls.slice(i + 1).filter(needsTime).length;
+      const shareMs = idempotent ? remainingMs / (1 + laterEndpointCount) : remainingMs;
+      const timeoutMs = Math.min(shareMs, this.#headerTimeoutMs);
+      const result = await this.connections.exchange(endpoint, { ...request, timeoutMs });
+      if (result.ok) {
+        const response = { ...result.answer, endpoint };
+        const missingApiReason = isUnknownPath(response)
+          ? await this.#rules.explainMissingApi(this.connections, endpoint, request.signal)
+          : undefined;
+        if (missingApiReason !== undefined) {
+          failures.set(endpoint, { kind: 'unusable', cause: missingApiReason, lacksApi: true });
+          this.endpoints.failed(endpoint);
+          continue;
+        }
+        const isUnsupported = this.#rules.isUnsupportedByMember(response);
+        const isAccepted = idempotent
+          ? isFinal(response.status)
+          : !this.#rules.isSafeToRetry(response);
+        if (isAccepted && !isUnsupported) {
+          if (response.status < 500) this.endpoints.answered(endpoint);
+          else this.endpoints.failed(endpoint);
+          return response;
+        }
+        const cause = `${response.status}: ${response.body.trim().slice(0, 200)}`;
+        failures.set(endpoint, { kind: isUnsupported ? 'unserved' : 'refused', cause, response });
+        this.endpoints.failed(endpoint);
+        continue;
+      }
+      request.signal?.throwIfAborted();
+      this.endpoints.failed(endpoint);
+      const { kind, error } = result.failure;
+      failures.set(endpoint, { kind, cause: error });
+      if (kind === 'unknown' && !idempotent) throw unknownOutcomeError(request, endpoint, error);
+    }
+    return undefined;
+  }
+
+  close(): void {
+    this.connections.close();
+  }
+}
+
+/**
+ * Whether every other endpoint would return the same status. 501 means that the call is part of the
+ * API but the store does not implement it.
+ */
+function isFinal(status: number): boolean {
+  return status < 500 || status === 501;
+}
+
+function unknownOutcomeError(
+  request: Pick<HttpRequest, 'method' | 'path'>,
+  endpoint: string,
+  error: Error,
+): ClientError {
+  return new ClientError(
+    'E_UNKNOWN_OUTCOME',
+    `${request.method} ${request.path} was sent to ${endpoint}, but no response arrived: ` +
+      `${errorMessage(error)}. It may or may not have been applied; check before ` +
+      'you retry',
+    { cause: error, details: { endpoint } },
+  );
+}
+
+type Json = Readonly<Record<string, unknown>>;
+
+/**
+ * Sends a JSON request to the members or auth API. Rejects with a `ClientError` that has `code` if
+ * the server rejects the request, or E_UNKNOWN_OUTCOME if a change may have been applied.
+ * `checkHint` tells the user how to find out whether it was.
+ */
+export async function requestJson(
+  sender: EtcdSender,
+  { body, ...target }: Pick<HttpRequest, 'method' | 'path'> & { readonly body?: Json | undefined },
+  { signal, timeoutMs }: CallOptions,
+  { code, checkHint }: { readonly code: ClientErrorCode; readonly checkHint: string },
+): Promise<Json> {
+  const text = body === undefined ? undefined : JSON.stringify(body);
+  const request = { ...target, signal, body: text, contentType: 'application/json' };
+  const idempotent = target.method === 'GET';
+  const response = await sender.send(request, { idempotent, timeoutMs });
+  const json = parseJson(response.body) ?? {};
+  if (response.status >= 200 && response.status < 300) return json;
+  const message = json['message'];
+  const reason = typeof message === 'string' ? message : response.body.trim();
+  const summary = `${target.method} ${target.path}: ${response.status} ${reason}`;
+  const details = { status: response.status, message: reason };
+  if (idempotent || response.status < 500) throw new ClientError(code, summary, { details });
+  const advice = `. The change may still be applied; ${checkHint} before you retry`;
+  throw new ClientError('E_UNKNOWN_OUTCOME', summary + advice, { details });
+}
+
+/** Throws the error that corresponds to an unsuccessful response from the keys API. */
+export function throwResponseError(response: EndpointResponse, isWrite: boolean): never {
+  const error = parseError(response);
+  if (error === undefined) {
+    const code = isWrite && response.status >= 500 ? 'E_UNKNOWN_OUTCOME' : 'E_BAD_ANSWER';
+    throw new ClientError(
+      code,
+      `${response.endpoint} responded with status ${response.status}: ${response.body.slice(0, 200)}`,
+    );
+  }
+  if (isWrite && error.errorCode === 300) {
+    throw new ClientError(
+      'E_UNKNOWN_OUTCOME',
+      `${response.endpoint} returned no result: ${error.cause}. The write may still be applied`,
+      { details: { endpoint: response.endpoint } },
+    );
+  }
+  throw new EtcdApiError({ ...error, status: response.status, endpoint: response.endpoint });
+}

@@ -1,0 +1,15 @@
+// Tests the error that ends a command early, as code that calls the commands sees it.
+import { expect, it } from 'vitest';
+import { Flags } from '../../../src/etcdctl3/cli/flags.js';
+
+it('throws an Exit with an exit code and a reason for a flag value of the wrong type', () => {
+  const flags = new Flags([{ name: 'limit', kind: 'int', fallback: '0', usage: 'keys at most' }]);
+
+  expect(() => flags.set('limit', 'many')).toThrow(
+    expect.objectContaining({
+      code: 'E_ETCDCTL3_EXIT',
+      exitCode: 1,
+      message: expect.stringContaining('"many" for "--limit"') as string,
+    }) as Error,
+  );
+});

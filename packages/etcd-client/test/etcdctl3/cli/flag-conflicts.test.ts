@@ -1,0 +1,33 @@
+// Tests a flag that is given together with its environment variable.
+import { withMarkerVariables } from '@corral/kit';
+import { expect, it } from 'vitest';
+import { runOursV3 as ours } from '../../support/etcdctl.js';
+
+const unreachableUrl = 'http://127.0.0.1:1';
+const getArgs = ['--endpoints', unreachableUrl, '--command-timeout=10ms', 'get', 'a'];
+const conflict = 'conflicting environment variable "ETCDCTL_ENDPOINTS" is shadowed';
+
+it('rejects a flag whose variable is also set, even to an empty value', async () => {
+  for (const endpoints of [unreachableUrl, '']) {
+    const { code, stderr } = await ours(getArgs, { endpoints });
+
+    expect(code).toBe(1);
+    expect(stderr).toContain(conflict);
+  }
+});
+
+it('accepts the flag if Corral set the variable, unless the user has changed it', async () => {
+  const environment = withMarkerVariables({ ETCDCTL_ENDPOINTS: 'http://127.0.0.1:2' });
+
+  expect((await ours(getArgs, { environment })).stderr).not.toContain(conflict);
+  const changed = { ...environment, ETCDCTL_ENDPOINTS: unreachableUrl };
+  expect((await ours(getArgs, { environment: changed })).stderr).toContain(conflict);
+});
+
+it('ignores the conflict for a command that needs no server', async () => {
+  const { code } = await ours(['version', '--endpoints', unreachableUrl], {
+    endpoints: unreachableUrl,
+  });
+
+  expect(code).toBe(0);
+});

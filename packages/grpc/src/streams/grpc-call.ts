@@ -1,0 +1,288 @@
+// One gRPC call, from its request headers to its status.
+import type { Socket } from 'node:net';
+import {
+  errorTrailersFrame,
+  responseHeadersFrame,
+  okTrailersFrame,
+  trailersOnlyFrame,
+} from '../framing/response-frames.js';
+import { MessageReader } from './message-reader.js';
+import type { LongMessage, Metadata, StreamCall, UnaryMethod } from '../api/methods.js';
+import { defaultMessageBytesMax } from '../api/options.js';
+import type { CallObserver } from '../api/options.js';
+import type { RequestHead } from './request-head.js';
+import { checkSendLength } from '../api/send-limit.js';
+import { GrpcError, grpcStatus } from '../api/status.js';
+import type { StreamHost } from './stream-host.js';
+import { Stream } from './stream.js';
+
+export class GrpcCall extends Stream implements StreamCall {
+  onCancel: (() => void) | undefined = undefined;
+  onMessage: ((message: Buffer) => void) | undefined = undefined;
+  onHalfClose: (() => void) | undefined = undefined;
+  onDrain: (() => void) | undefined = undefined;
+  /** Whether the status has been sent or queued after the data, or the call was canceled. */
+  isFinished = false;
+  readonly #host: StreamHost;
+  readonly #head: RequestHead;
+  /** The request message of a unary call. */
+  #request: Buffer | undefined = undefined;
+  #reader: MessageReader | undefined = undefined;
+  #hasSentHeaders = false;
+  /** Cleared once it has been notified of the end. */
+  #observer: CallObserver | undefined;
+  /** Whether the call sends a `LongMessage`, which is generated while it is being sent. */
+  #hasLongMessage = false;
+
+  constructor(
+    id: number,
+    window: number,
+    host: StreamHost,
+    head: RequestHead,
+    deadline: number | undefined,
+  ) {
+    super(id, window, deadline);
+    this.#host = host;
+    this.#head = head;
+    if (head.method !== undefined) this.#observer = host.options.observe?.(head.path, head);
+  }
+
+  get path(): string {
+    return this.#head.path;
+  }
+
+  get metadata(): Metadata {
+    return this.#head;
+  }
+
+  get socket(): Socket {
+    return this.#host.socket;
+  }
+
+  handleOpen(): void {
+    const { method, rejection, contentType } = this.#head;
+    if (rejection !== undefined) {
+      const { code, message, httpStatus } = rejection;
+      this.#endWith(code, trailersOnlyFrame(contentType, code, message, httpStatus));
+    } else if (method !== undefined && 'stream' in method) {
+      this.#runGuarded(() => method.stream(this));
+    }
+  }
+
+  handleData(bytes: Buffer, start: number, end: number): void {
+    if (this.isFinished) return;
+    // Fast path: nearly every message arrives in a frame of its own.
+    if (this.#reader === undefined && isSingleCompleteMessage(bytes, start, end, this.#bytesMax)) {
+      this.#deliverMessage(bytes.subarray(start + 5, end));
+      return;
+    }
+    this.#runGuarded(() => {
+      this.#reader ??= new MessageReader(this.#bytesMax, this.#head.isGzip);
+      this.#reader.read(bytes, start, end, (message) => this.#deliverMessage(message));
+      this.#reportMemory();
+    });
+  }
+
+  handleHalfClose(): void {
+    if (this.isFinished) return;
+    const { method } = this.#head;
+    const isTruncated = (this.#reader?.heldBytes ?? 0) > 0;
+    if (isTruncated) {
+      this.fail(grpcStatus.unknown, 'unexpected EOF');
+      this.#notifyCanceled();
+    } else if (method === undefined || 'stream' in method)
+      this.#runGuarded(() => this.onHalfClose?.());
+    else if (this.#request === undefined) this.fail(grpcStatus.unknown, 'EOF');
+    else this.#invokeUnary(method, this.#request);
+  }
+
+  handleCancel(): void {
+    this.#discardOutput();
+    this.isFinished = true;
+    this.#notifyEnded(grpcStatus.cancelled);
+    this.#notifyCanceled();
+  }
+
+  /** Ends the call because its deadline has passed. */
+  expire(): void {
+    this.#discardOutput();
+    this.fail(grpcStatus.deadlineExceeded, 'context deadline exceeded');
+    this.#notifyCanceled();
+  }
+
+  handleDrain(): void {
+    this.#host.replenishWindow(this);
+    if (!this.isFinished) this.#runGuarded(() => this.onDrain?.());
+  }
+
+  /**
+   * Generating a message failed. The client already has the headers and part of the message, and
+   * gets the status after them.
+   */
+  handleGenerateError(error: unknown): void {
+    this.#discardOutput();
+    this.#abort(error);
+  }
+
+  override dequeueInto(length: number, target: Buffer, offset: number): void {
+    super.dequeueInto(length, target, offset);
+    this.#reportMemory();
+  }
+
+  handleEndSent(): void {
+    this.#host.remove(this);
+  }
+
+  send(message: Uint8Array | LongMessage): boolean {
+    if (this.isFinished || !this.#isSendable(message)) return false;
+    this.#sendHeaders();
+    this.#observer?.sent(message.length);
+    return this.#host.sender.sendMessage(this, message);
+  }
+
+  end(): void {
+    if (this.isFinished) return;
+    this.#sendHeaders();
+    this.#endWith(grpcStatus.ok, okTrailersFrame);
+  }
+
+  fail(code: number, message: string): void {
+    if (this.isFinished) return;
+    this.#endWith(
+      code,
+      this.#hasSentHeaders
+        ? errorTrailersFrame(code, message)
+        : trailersOnlyFrame(this.#head.contentType, code, message),
+    );
+  }
+
+  get #bytesMax(): number {
+    return this.#host.options.messageBytesMax ?? defaultMessageBytesMax;
+  }
+
+  #deliverMessage(message: Buffer): void {
+    const { method } = this.#head;
+    this.#observer?.received(message.length);
+    if (method !== undefined && 'unary' in method) this.#request ??= message;
+    else if (!this.isFinished) this.#runGuarded(() => this.onMessage?.(message));
+  }
+
+  #invokeUnary(method: UnaryMethod, request: Buffer): void {
+    let response;
+    try {
+      response = method.unary(request, this);
+    } catch (error) {
+      this.#failWith(error);
+      return;
+    }
+    if (!(response instanceof Promise)) {
+      this.#sendUnaryResponse(response);
+      return;
+    }
+    this.#host.setHeldBytes(this, request.length);
+    response.then(
+      (result) => this.#sendUnaryResponse(result),
+      (error: unknown) => this.#failWith(error),
+    );
+  }
+
+  #sendUnaryResponse(response: Uint8Array | LongMessage): void {
+    if (this.isFinished || !this.#isSendable(response)) return;
+    this.isFinished = true;
+    this.#hasSentHeaders = true;
+    this.#request = undefined;
+    this.#observer?.sent(response.length);
+    this.#notifyEnded(grpcStatus.ok);
+    this.#host.sender.sendResponse(
+      this,
+      responseHeadersFrame(this.#head.contentType),
+      response,
+      okTrailersFrame,
+    );
+    this.#reportMemory();
+  }
+
+  /** Ends the call and returns false if the message is longer than any client accepts. */
+  #isSendable(message: Uint8Array | LongMessage): boolean {
+    if (!(message instanceof Uint8Array)) this.#hasLongMessage = true;
+    const rejection = checkSendLength(message.length);
+    if (rejection !== undefined) this.#abort(rejection);
+    return rejection === undefined;
+  }
+
+  /** Reports to the connection how much memory the call currently holds. */
+  #reportMemory(): void {
+    if (this.isFinished && this.queuedBytes === 0) return;
+    this.#host.setHeldBytes(this, (this.#reader?.heldBytes ?? 0) + this.bufferedBytes);
+  }
+
+  /** Drops the queued data and the status that follows it. */
+  #discardOutput(): void {
+    // A method that has finished needs no cancel notification, unless it is still generating a message.
+    if (this.isFinished && !this.#hasLongMessage) this.onCancel = undefined;
+    this.isFinished = false;
+    this.clearQueue();
+  }
+
+  #sendHeaders(): void {
+    if (this.#hasSentHeaders) return;
+    this.#hasSentHeaders = true;
+    this.#host.sender.sendStreamFrame(responseHeadersFrame(this.#head.contentType), this.id);
+  }
+
+  #endWith(code: number, frame: Buffer): void {
+    this.isFinished = true;
+    this.#notifyEnded(code);
+    this.#host.sender.endStream(this, frame);
+  }
+
+  #notifyEnded(code: number): void {
+    this.#observer?.ended(code);
+    this.#observer = undefined;
+  }
+
+  /** Runs `action`, and aborts the call if it throws. */
+  #runGuarded(action: () => void): void {
+    try {
+      action();
+    } catch (error) {
+      this.#abort(error);
+    }
+  }
+
+  /** Fails the call and notifies the method, which did not end the call itself. */
+  #abort(error: unknown): void {
+    this.#failWith(error);
+    this.#notifyCanceled();
+  }
+
+  #failWith(error: unknown): void {
+    if (error instanceof GrpcError) {
+      this.fail(error.code, error.message);
+      return;
+    }
+    this.#host.options.onError(error, this.path);
+    this.fail(grpcStatus.internal, 'internal error');
+  }
+
+  #notifyCanceled(): void {
+    const onCancel = this.onCancel;
+    this.onCancel = undefined;
+    this.#runGuarded(() => onCancel?.());
+  }
+}
+
+function isSingleCompleteMessage(
+  bytes: Buffer,
+  start: number,
+  end: number,
+  bytesMax: number,
+): boolean {
+  const length = end - start - 5;
+  return (
+    length >= 0 &&
+    length <= bytesMax &&
+    bytes[start] === 0 &&
+    bytes.readUInt32BE(start + 1) === length
+  );
+}

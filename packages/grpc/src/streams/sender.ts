@@ -1,0 +1,391 @@
+// Batches the frames of all of a connection's streams into as few writes as possible. Data that the
+// peer or the network cannot accept yet is queued in its stream. Short messages go first and long
+// ones are interleaved frame by frame, so a watch event never waits for a large response.
+import type { Socket } from 'node:net';
+import {
+  frameBytesMax,
+  frameFlag,
+  frameHeadBytes,
+  buildFrame,
+  frameType,
+  defaultWindowSize,
+  writeFrameHead,
+  writeStreamId,
+} from '../framing/frames.js';
+import type { LongMessage } from '../api/methods.js';
+import type { Stream } from './stream.js';
+
+/** Once a write is this large, further data is queued in the streams. */
+const writeBytesMax = 64 * 1024;
+/** The part of each write that is reserved for long messages. */
+const longMessageReserveBytes = frameBytesMax;
+/** The smallest buffer that is allocated for a write. */
+const writeBytesMin = 256;
+/** The compressed flag and the length, with which every gRPC message starts. */
+const prefixBytes = 5;
+const defaultTableBytes = 4_096;
+const noBytes = Buffer.alloc(0);
+
+/**
+ * The buffer of a large write that the socket accepted immediately, kept for reuse. Allocating
+ * buffers of this size makes the garbage collector scan the whole store, over and over during a
+ * long range response.
+ */
+let spareBuffer = noBytes;
+
+/**
+ * Senders that flush at the end of this event-loop iteration. One task flushes them all, because an
+ * event may go to thousands of connections.
+ */
+const scheduledSenders: Sender[] = [];
+/**
+ * Senders that have more to write. They continue one at a time, each after pending input has been
+ * handled. Otherwise a local client, which reads so fast that its socket is never full, would
+ * starve all others.
+ */
+const backloggedSenders: Sender[] = [];
+
+export class Sender {
+  /** The connection's send window: how many bytes the peer accepts across all streams. */
+  window = defaultWindowSize;
+  /** The number of frames sent on streams. */
+  streamFrames = 0;
+  readonly #socket: Socket;
+  /** The data for the next write. Only the first `#length` bytes are in use. */
+  #buffer = noBytes;
+  #length = 0;
+  /** The size of the last write, which the next one often resembles. */
+  #sizeHint = writeBytesMin;
+  /** Whether the socket has yet to drain the last write. */
+  #isFull = false;
+  #isFlushing = false;
+  #isScheduled = false;
+  #isBacklogged = false;
+  /** Whether to end the socket after the next write. */
+  #isEnding = false;
+  /** Whether the next header block must start by setting the HPACK table size to 0. */
+  #needsTableSizeUpdate = false;
+  #hasDisabledTable = false;
+  /** Streams with data that is ready to send, in round-robin order. */
+  readonly #shortQueue = new Set<Stream>();
+  readonly #longQueue = new Set<Stream>();
+  /** Streams that were told to wait, and must be notified when they can send again. */
+  readonly #paused = new Set<Stream>();
+
+  constructor(socket: Socket) {
+    this.#socket = socket;
+    socket.on('drain', () => {
+      this.#isFull = false;
+      this.flush();
+    });
+  }
+
+  /** The bytes that have accumulated while the peer is not reading, excluding data queued in the streams. */
+  get unreadBytes(): number {
+    return this.#isFull ? this.#length : 0;
+  }
+
+  /** Sends a complete frame on stream `id`. */
+  sendStreamFrame(frame: Uint8Array, id: number): void {
+    if (this.#needsTableSizeUpdate && frame[3] === frameType.headers) {
+      this.#needsTableSizeUpdate = false;
+      this.sendStreamFrame(prependTableSizeZero(frame), id);
+      return;
+    }
+    this.streamFrames += 1;
+    const offset = this.#reserve(frame.length);
+    this.#buffer.set(frame, offset);
+    writeStreamId(this.#buffer, offset, id);
+  }
+
+  /** Sends a frame unchanged. */
+  sendControlFrame(frame: Uint8Array): void {
+    const offset = this.#reserve(frame.length);
+    this.#buffer.set(frame, offset);
+  }
+
+  /** Sends a complete unary response: `headers`, the message and `endFrame`. */
+  sendResponse(
+    stream: Stream,
+    headers: Buffer,
+    message: Uint8Array | LongMessage,
+    endFrame: Buffer,
+  ): void {
+    this.sendStreamFrame(headers, stream.id);
+    this.#sendOrQueue(stream, message);
+    this.endStream(stream, endFrame);
+  }
+
+  /**
+   * Sends a gRPC message. If this returns false, the message is queued, and the stream is notified
+   * when it can send the next one.
+   */
+  sendMessage(stream: Stream, message: Uint8Array | LongMessage): boolean {
+    this.#sendOrQueue(stream, message);
+    return this.#checkBackpressure(stream);
+  }
+
+  /** Like `sendMessage`, but for raw bytes without a gRPC prefix. */
+  sendData(stream: Stream, data: Uint8Array): boolean {
+    stream.enqueue(data);
+    this.resume(stream);
+    return this.#checkBackpressure(stream);
+  }
+
+  /** Ends a stream with `endFrame`, after its queued data. */
+  endStream(stream: Stream, endFrame: Uint8Array): void {
+    if (stream.queuedBytes > 0) {
+      stream.endFrame = endFrame;
+      return;
+    }
+    if (this.#paused.size > 0) this.#paused.delete(stream);
+    this.sendStreamFrame(endFrame, stream.id);
+    stream.handleEndSent();
+  }
+
+  /**
+   * Applies the peer's limit on our HPACK table. If it is below the default, the next header block
+   * must confirm the change. We never use the table, so setting its size to 0 once is enough.
+   */
+  setPeerTableSize(bytesMax: number): void {
+    if (bytesMax >= defaultTableBytes || this.#hasDisabledTable) return;
+    this.#hasDisabledTable = true;
+    this.#needsTableSizeUpdate = true;
+  }
+
+  /** Ends the socket after all frames that are ready. */
+  close(): void {
+    this.#isEnding = true;
+    this.scheduleFlush();
+  }
+
+  /** Schedules a stream that has new data or a larger window. */
+  resume(stream: Stream): void {
+    if (stream.queuedBytes === 0 || stream.window <= 0) return;
+    this.#enqueueStream(stream);
+    this.scheduleFlush();
+  }
+
+  /** Drops a stream's queued data, and stops scheduling it. */
+  removeStream(stream: Stream): void {
+    stream.clearQueue();
+    this.#shortQueue.delete(stream);
+    this.#longQueue.delete(stream);
+    this.#paused.delete(stream);
+  }
+
+  /**
+   * Schedules a flush for the end of this event-loop iteration, so that everything that is ready by
+   * then shares one write.
+   */
+  scheduleFlush(): void {
+    if (this.#isScheduled || this.#isFlushing) return;
+    this.#isScheduled = true;
+    // Going through a microtask and then `nextTick` lets already settled promises run first.
+    if (scheduledSenders.push(this) === 1) queueMicrotask(() => process.nextTick(flushScheduled));
+  }
+
+  /** Buffers all frames until the next `flush`, which the caller must make. */
+  cork(): void {
+    this.#isScheduled = true;
+  }
+
+  /** Writes as much as the socket accepts now. */
+  flush(): void {
+    this.#isScheduled = false;
+    if (this.#isFull || this.#isFlushing) return;
+    this.#isFlushing = true;
+    this.#fill(this.#shortQueue, writeBytesMax - longMessageReserveBytes);
+    this.#fill(this.#longQueue, writeBytesMax);
+    this.#fill(this.#shortQueue, writeBytesMax);
+    this.#notifyDrained();
+    this.#isFlushing = false;
+    const length = this.#length;
+    if (length > 0) this.#write();
+    // The socket's 'drain' event triggers the next flush.
+    if (this.#needsDrain()) return;
+    if (this.#isEnding) this.#socket.end();
+    else if (length >= writeBytesMax || this.#hasSendableData()) this.#continueLater();
+  }
+
+  /** Continues a backlogged sender. */
+  continueFlush(): void {
+    this.#isBacklogged = false;
+    this.flush();
+  }
+
+  #continueLater(): void {
+    if (this.#isBacklogged) return;
+    this.#isBacklogged = true;
+    if (backloggedSenders.push(this) === 1) setImmediate(flushNextBacklogged);
+  }
+
+  #needsDrain(): boolean {
+    return this.#isFull;
+  }
+
+  /** Whether any stream has data that flow control allows to be sent. */
+  #hasSendableData(): boolean {
+    return this.window > 0 && this.#shortQueue.size + this.#longQueue.size > 0;
+  }
+
+  #write(): void {
+    const length = this.#length;
+    const bytes = this.#buffer;
+    this.#buffer = noBytes;
+    this.#length = 0;
+    this.#sizeHint = Math.max(writeBytesMin, length);
+    if (!this.#socket.writable) return;
+    this.#isFull = !this.#socket.write(bytes.subarray(0, length));
+    if (length >= writeBytesMax && this.#socket.writableLength === 0) spareBuffer = bytes;
+  }
+
+  #sendOrQueue(stream: Stream, message: Uint8Array | LongMessage): void {
+    if (message instanceof Uint8Array && this.#canSendNow(stream, prefixBytes + message.length)) {
+      this.#appendMessage(stream, message);
+    } else {
+      this.#queueMessage(stream, message);
+    }
+  }
+
+  #appendMessage(stream: Stream, message: Uint8Array): void {
+    const offset = this.#reserveData(stream, prefixBytes + message.length);
+    writePrefix(this.#buffer, offset, message.length);
+    this.#buffer.set(message, offset + prefixBytes);
+  }
+
+  #queueMessage(stream: Stream, message: Uint8Array | LongMessage): void {
+    const prefix = Buffer.allocUnsafe(prefixBytes);
+    writePrefix(prefix, 0, message.length);
+    stream.enqueue(prefix);
+    if (message instanceof Uint8Array) stream.enqueue(message);
+    else stream.enqueueLongMessage(message);
+    this.resume(stream);
+  }
+
+  #canSendNow(stream: Stream, length: number): boolean {
+    return (
+      stream.queuedBytes === 0 &&
+      length <= frameBytesMax &&
+      length <= stream.window &&
+      length <= this.window &&
+      this.#length < writeBytesMax
+    );
+  }
+
+  #checkBackpressure(stream: Stream): boolean {
+    if (stream.queuedBytes === 0 && !this.#isFull && this.#length < writeBytesMax) return true;
+    this.#paused.add(stream);
+    return false;
+  }
+
+  /** Takes frames from the streams in round-robin order until the write reaches `lengthMax` bytes. */
+  #fill(streams: Set<Stream>, lengthMax: number): void {
+    for (const stream of streams) {
+      if (this.#length >= lengthMax || this.window <= 0) return;
+      // A stream that is added to the set again goes to its end, and is visited again by this loop.
+      streams.delete(stream);
+      const sendableBytes = Math.min(stream.queuedBytes, stream.window, this.window, frameBytesMax);
+      const length = sendableBytes <= 0 ? 0 : stream.generate(sendableBytes);
+      if (length === 0) continue;
+      const offset = this.#reserveData(stream, length);
+      stream.dequeueInto(length, this.#buffer, offset);
+      if (stream.queuedBytes > 0) {
+        if (stream.window > 0) this.#enqueueStream(stream);
+      } else if (stream.endFrame !== undefined) {
+        this.#paused.delete(stream);
+        this.sendStreamFrame(stream.endFrame, stream.id);
+        stream.handleEndSent();
+      }
+    }
+  }
+
+  /** Appends a stream to the short or the long queue. */
+  #enqueueStream(stream: Stream): void {
+    if (stream.queuedBytes <= frameBytesMax) {
+      this.#longQueue.delete(stream);
+      this.#shortQueue.add(stream);
+    } else {
+      this.#shortQueue.delete(stream);
+      this.#longQueue.add(stream);
+    }
+  }
+
+  #notifyDrained(): void {
+    for (const stream of this.#paused) {
+      if (this.#length >= writeBytesMax) return;
+      if (stream.queuedBytes > 0) continue;
+      this.#paused.delete(stream);
+      stream.handleDrain();
+    }
+  }
+
+  /** Writes a DATA frame header, and returns the offset for its `length` payload bytes. */
+  #reserveData(stream: Stream, length: number): number {
+    stream.window -= length;
+    this.window -= length;
+    this.streamFrames += 1;
+    const offset = this.#reserve(frameHeadBytes + length);
+    writeFrameHead(this.#buffer, offset, length, frameType.data, 0, stream.id);
+    return offset + frameHeadBytes;
+  }
+
+  #reserve(length: number): number {
+    const offset = this.#length;
+    const end = offset + length;
+    if (offset === 0) {
+      this.#buffer = this.#allocateBuffer(Math.max(this.#sizeHint, length));
+      this.scheduleFlush();
+    } else if (end > this.#buffer.length) {
+      const larger = Buffer.allocUnsafe(end * 2);
+      this.#buffer.copy(larger, 0, 0, offset);
+      this.#buffer = larger;
+    }
+    this.#length = end;
+    return offset;
+  }
+
+  #allocateBuffer(length: number): typeof noBytes {
+    if (length < writeBytesMax || spareBuffer.length < length) return Buffer.allocUnsafe(length);
+    const bytes = spareBuffer;
+    spareBuffer = noBytes;
+    return bytes;
+  }
+}
+
+function flushScheduled(): void {
+  for (const sender of scheduledSenders.splice(0)) sender.flush();
+}
+
+function flushNextBacklogged(): void {
+  const sender = backloggedSenders.shift();
+  if (backloggedSenders.length > 0) setImmediate(flushNextBacklogged);
+  sender?.continueFlush();
+}
+
+/** The empty DATA frame that ends a body without trailers. */
+export const endStreamDataFrame = Buffer.from([
+  0,
+  0,
+  0,
+  frameType.data,
+  frameFlag.endStream,
+  0,
+  0,
+  0,
+  0,
+]);
+
+/** Prepends a table size update of 0 to a HEADERS frame. */
+function prependTableSizeZero(frame: Uint8Array): Buffer {
+  const block = Buffer.concat([Buffer.of(0x20), frame.subarray(frameHeadBytes)]);
+  return buildFrame(frameType.headers, frame[4] ?? 0, 0, block);
+}
+
+function writePrefix(bytes: Buffer, offset: number, length: number): void {
+  bytes[offset] = 0;
+  bytes[offset + 1] = length >>> 24;
+  bytes[offset + 2] = length >>> 16;
+  bytes[offset + 3] = length >>> 8;
+  bytes[offset + 4] = length;
+}

@@ -1,0 +1,19 @@
+// What a stream needs from its connection.
+import type { Socket } from 'node:net';
+import type { GrpcOptions } from '../api/options.js';
+import type { Sender } from './sender.js';
+import type { Stream } from './stream.js';
+
+export interface StreamHost {
+  readonly options: GrpcOptions;
+  readonly sender: Sender;
+  readonly socket: Socket;
+  /** Removes a stream that has finished sending. */
+  remove(stream: Stream): void;
+  /** Ends a stream with RST_STREAM instead of a response. */
+  reset(stream: Stream, code: number): void;
+  /** Records how much memory the stream holds. */
+  setHeldBytes(stream: Stream, bytes: number): void;
+  /** Extends the stream's receive window by the amount that the client has sent. */
+  replenishWindow(stream: Stream): void;
+}
