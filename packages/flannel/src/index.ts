@@ -10,8 +10,8 @@ export { LeaseRegistry, defaultPrefix } from './lease-registry.js';
 export type { LeaseHolder, Lease } from './lease.js';
 export { claimSubnet } from './claim.js';
 export type { ClaimOptions, ClaimResult } from './claim.js';
-export { LeaseManager } from './lease-keeper.js';
-export type { LeaseManagerOptions } from './lease-keeper.js';
+export { LeaseManager } from './lease-manager.js';
+export type { LeaseManagerOptions } from './lease-manager.js';
 export type { LeaseChanges } from './lease-changes.js';
 // Settings for containers
 export { parseSubnetFile, subnetFileText } from './subnet-file.js';
@@ -36,7 +36,7 @@ export {
   LeaseManager as LeaseKeeper,
   /** @deprecated Use `LeaseManagerOptions`. */
   type LeaseManagerOptions as LeaseKeeperOptions,
-} from './lease-keeper.js';
+} from './lease-manager.js';
 export type {
   /** @deprecated Use `DockerOptionsFormat`. */
   DockerOptionsFormat as DockerOptionsForm,

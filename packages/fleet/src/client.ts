@@ -1,7 +1,7 @@
 // The API for programs that control a fleet from outside. Importing it does not load the daemon.
-export { readCommandLine } from './fleetctl/command-line.js';
+export { readCommandLine } from './fleetctl/cli/command-line.js';
 export { runFleetctl, helpOrVersionText } from './fleetctl/run.js';
-export type { Io, MachineRunner } from './fleetctl/context.js';
+export type { Io, MachineRunner } from './fleetctl/cli/context.js';
 export { Registry, defaultKeyPrefix } from './registry/registry.js';
 export { explainUnit } from './engine/explain.js';
 export { FleetError } from './model/errors.js';
@@ -18,4 +18,4 @@ export {
 export type {
   /** @deprecated Use `MachineRunner`. */
   MachineRunner as Reach,
-} from './fleetctl/context.js';
+} from './fleetctl/cli/context.js';

@@ -8,8 +8,8 @@ import { readMachineId } from '../src/fleetd/machine.js';
 import { readSettings } from '../src/fleetd/settings.js';
 import { parseUnitText } from '../src/model/unit-text.js';
 import { unitProblem } from '../src/model/validation.js';
-import { FleetctlFixture } from './support/fleetctl-world.js';
-import { createTempDir } from './support/folder.js';
+import { FleetctlFixture } from './support/fleetctl-fixture.js';
+import { createTempDir } from './support/temp-dir.js';
 import { useStore } from './support/store.js';
 
 const mebibyte = 1024 * 1024;

@@ -9,7 +9,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import type { Io } from '../src/locksmithctl/context.js';
 import { locksmithctl } from './support/locksmithctl.js';
 import type { RunResult } from './support/locksmithctl.js';
-import { lockRoot, lockKey, useCluster } from './support/store.js';
+import { lockRoot, lockKey, useCluster } from './support/cluster.js';
 
 const cluster = useCluster();
 

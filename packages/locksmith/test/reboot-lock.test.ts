@@ -6,7 +6,7 @@ import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { RebootLock } from '../src/index.js';
 import type { RebootLockOptions } from '../src/index.js';
-import { lockRoot, lockKey, useCluster } from './support/store.js';
+import { lockRoot, lockKey, useCluster } from './support/cluster.js';
 
 const cluster = useCluster();
 

@@ -2,8 +2,8 @@
 export { Supervisor } from './supervisor/supervisor.js';
 export type { SupervisorOptions } from './supervisor/supervisor.js';
 export type { BootOptions, UnitCommand } from './supervisor/boot.js';
-export { dryRunBoot } from './supervisor/rehearse.js';
-export type { DryRunUnit } from './supervisor/rehearse.js';
+export { dryRunBoot } from './supervisor/dry-run.js';
+export type { DryRunUnit } from './supervisor/dry-run.js';
 export type {
   ActiveState,
   JobResult,
@@ -21,8 +21,8 @@ export {
   controlVariable as doorVariable,
   localUnitManager,
 } from './control/open-control.js';
-export { openUnitFiles } from './files/files-below.js';
-export { openUnitLogs } from './control/logs-in.js';
+export { openUnitFiles } from './files/unit-file-commands.js';
+export { openUnitLogs } from './control/unit-logs.js';
 export { serveControl, serveControl as serveDoor } from './control/serve-control.js';
 export type { CallServer as ServedDoor } from '@corral/kit';
 export { lastLine, runProgram } from './processes/run-program.js';
@@ -46,7 +46,7 @@ export type { Assignment, UnitErrorCode } from './files/unit-file.js';
 export { loadUnit, writeUnit } from './files/load.js';
 export { enableUnit } from './files/enable.js';
 export type { EnableResult } from './files/enable.js';
-export { isFileName, pathExists, resolveInRoot } from './files/rooted.js';
+export { isFileName, pathExists, resolveInRoot } from './files/root-paths.js';
 export type { LoadedUnit } from './files/load.js';
 export { isSupervisorLine } from './services/unit-journal.js';
 export { checkUnitText } from './options/check-text.js';
@@ -67,7 +67,7 @@ export {
   dryRunBoot as rehearseBoot,
   /** @deprecated Use `DryRunUnit`. */
   type DryRunUnit as RehearsedUnit,
-} from './supervisor/rehearse.js';
+} from './supervisor/dry-run.js';
 export {
   /** @deprecated Use `systemctlUnitManager`. */
   systemctlUnitManager as systemctlUnits,
@@ -79,11 +79,11 @@ export {
 export {
   /** @deprecated Use `openUnitFiles`. */
   openUnitFiles as filesBelow,
-} from './files/files-below.js';
+} from './files/unit-file-commands.js';
 export {
   /** @deprecated Use `openUnitLogs`. */
   openUnitLogs as logsIn,
-} from './control/logs-in.js';
+} from './control/unit-logs.js';
 export type {
   /** @deprecated Use `ProgramResult`. */
   ProgramResult as Finished,
@@ -99,7 +99,7 @@ export {
   pathExists as isThere,
   /** @deprecated Use `resolveInRoot`. */
   resolveInRoot as resolveBelow,
-} from './files/rooted.js';
+} from './files/root-paths.js';
 export {
   /** @deprecated Use `isSupervisorLine`. */
   isSupervisorLine as isOfSupervisor,

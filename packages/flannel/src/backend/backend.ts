@@ -2,7 +2,7 @@
 // to the desired kernel state.
 import type { BackendInfo, Lease } from '../lease.js';
 import type { Subnet } from '../subnet.js';
-import type { Device, DesiredState } from './wiring.js';
+import type { Device, DesiredState } from './desired-state.js';
 
 /** The interface and addresses through which other nodes reach this one. */
 export type ExternalInterface = {

@@ -3,7 +3,7 @@
 import { FlannelError } from '../errors.js';
 import { formatSubnet } from '../subnet.js';
 import type { Backend, ExternalInterface } from './backend.js';
-import { routeEntry } from './present.js';
+import { routeEntry } from './kernel-state.js';
 
 /** Throws `FlannelError` E_BACKEND if other nodes cannot use this node as a gateway. */
 export function hostGw({ publicIp, address, iface, mtu }: ExternalInterface): Backend {

@@ -2,10 +2,10 @@
 // are spawned.
 import { FlannelError } from '../errors.js';
 import { planDevices, planChanges } from './plan.js';
-import { stateQueries, parseKernelState } from './present.js';
-import type { KernelState } from './present.js';
-import type { ProgramRunner } from './run.js';
-import type { Device, DesiredState } from './wiring.js';
+import { stateQueries, parseKernelState } from './kernel-state.js';
+import type { KernelState } from './kernel-state.js';
+import type { ProgramRunner } from './run-program.js';
+import type { Device, DesiredState } from './desired-state.js';
 
 /**
  * Changes only what differs. If commands fail, the others still run, and a `FlannelError` E_PROGRAM

@@ -5,9 +5,9 @@ import type { NetworkConfig } from '../network-config.js';
 import type { Backend, ExternalInterface } from './backend.js';
 import { hostGw } from './host-gw.js';
 import { readKernelState, ensureDevice } from './kernel.js';
-import type { ProgramRunner } from './run.js';
+import type { ProgramRunner } from './run-program.js';
 import { vxlan } from './vxlan.js';
-import { emptyState } from './wiring.js';
+import { emptyState } from './desired-state.js';
 
 const supportedBackends = '"host-gw", "vxlan" and "alloc", which does not forward packets';
 

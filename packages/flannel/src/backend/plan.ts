@@ -1,7 +1,7 @@
 // Computes the commands that take the kernel from its current state to the desired state. Pure.
-import type { KernelState, KernelDevice } from './present.js';
-import { deviceAlias, routeProtocol } from './wiring.js';
-import type { Device, DesiredState } from './wiring.js';
+import type { KernelState, KernelDevice } from './kernel-state.js';
+import { deviceAlias, routeProtocol } from './desired-state.js';
+import type { Device, DesiredState } from './desired-state.js';
 
 /** Batch input for `ip` and `bridge`. The `ip` commands must run first. */
 export type Commands = { readonly ip: readonly string[]; readonly bridge: readonly string[] };

@@ -6,8 +6,8 @@ import type { LeaseHolder, Lease } from '../lease.js';
 import type { NetworkConfig } from '../network-config.js';
 import { contains, formatAddress, formatSubnet, parseAddress } from '../subnet.js';
 import type { Backend, ExternalInterface } from './backend.js';
-import { addressEntry, forwardingEntry, neighborEntry, routeEntry } from './present.js';
-import type { Device } from './wiring.js';
+import { addressEntry, forwardingEntry, neighborEntry, routeEntry } from './kernel-state.js';
+import type { Device } from './desired-state.js';
 
 /** The combined size of the Ethernet, IPv4, UDP and VXLAN headers. */
 const overheadBytes = 50;

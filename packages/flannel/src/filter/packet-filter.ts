@@ -1,8 +1,8 @@
 // Maintains the iptables rules, and restores them periodically because other programs may flush them.
 import { PeriodicTask } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
-import { isMissingProgram } from '../backend/run.js';
-import type { ProgramRunner } from '../backend/run.js';
+import { isMissingProgram } from '../backend/run-program.js';
+import type { ProgramRunner } from '../backend/run-program.js';
 import { FlannelError } from '../errors.js';
 import { planFilter } from './rules.js';
 import type { FilterSettings } from './rules.js';

@@ -11,7 +11,7 @@ import {
   readClientTls,
   systemClock,
 } from '@corral/kit';
-import { rejectingRunner, runProgram } from '../backend/run.js';
+import { rejectingRunner, runProgram } from '../backend/run-program.js';
 import { LeaseRegistry } from '../lease-registry.js';
 import { cleanMachine, startFlanneld } from './daemon.js';
 import { findExternalInterface } from './interface.js';

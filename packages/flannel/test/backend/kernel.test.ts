@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { syncKernel } from '../../src/backend/kernel.js';
-import { runProgram } from '../../src/backend/run.js';
-import type { ProgramRunner } from '../../src/backend/run.js';
+import { runProgram } from '../../src/backend/run-program.js';
+import type { ProgramRunner } from '../../src/backend/run-program.js';
 import { FlannelError } from '../../src/errors.js';
 
 const desired = {

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { Namespace, stopProcess, hasNamespaces } from '../support/name-spaces.js';
+import { Namespace, stopProcess, hasNamespaces } from '../support/namespaces.js';
 
 const binDir = join(import.meta.dirname, '../../../../node_modules/.bin');
 const waitOptions = { timeout: 30_000, interval: 50 };

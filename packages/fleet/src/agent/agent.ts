@@ -5,7 +5,7 @@ import { PeriodicTask, errorMessage } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import type { UnitManager } from '@corral/units';
 import type { ClusterView } from '../registry/cluster-view.js';
-import { desiredUnitsOn } from '../engine/units-on-machine.js';
+import { desiredUnitsOn } from '../engine/desired-units.js';
 import type { Presence } from '../registry/presence.js';
 import type { Registry } from '../registry/registry.js';
 import type { Assignments, Job, Machine } from '../model/snapshot.js';
@@ -14,7 +14,7 @@ import type { FenceStorage, FenceOptions } from './fence.js';
 import { Heartbeats } from './heartbeats.js';
 import { LoadedUnits } from './loaded-units.js';
 import { unitsToLoad, unitsToStart, unitsToStop, unitsToUnload } from './known-units.js';
-import { StatePublisher } from './reports.js';
+import { StatePublisher } from './state-publisher.js';
 
 export type AgentOptions = {
   readonly machineId: string;

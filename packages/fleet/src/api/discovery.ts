@@ -1,6 +1,6 @@
 // The API's discovery document, from which Google's tools generate client libraries.
 import { targetStates } from '../model/snapshot.js';
-import type { Json } from './forms.js';
+import type { Json } from './json.js';
 import { errorResponse } from './resource.js';
 import type { Resource } from './resource.js';
 

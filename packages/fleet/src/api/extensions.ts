@@ -4,7 +4,7 @@ import { explainUnit } from '../engine/explain.js';
 import { FleetError } from '../model/errors.js';
 import type { Registry } from '../registry/registry.js';
 import type { StartRequest } from '../model/snapshot.js';
-import { explanationToJson } from './forms.js';
+import { explanationToJson } from './json.js';
 import { errorResponse } from './resource.js';
 import type { ApiResponse, ApiRequest, Resource } from './resource.js';
 import type { Snapshots } from './snapshots.js';

@@ -1,7 +1,7 @@
 // The API's machine resources, which list machines and change their metadata.
 import type { Registry } from '../registry/registry.js';
-import { machineToJson, asObject, omitEmpty } from './forms.js';
-import { paginate } from './pages.js';
+import { machineToJson, asObject, omitEmpty } from './json.js';
+import { paginate } from './pagination.js';
 import { parseJsonBody, errorResponse } from './resource.js';
 import type { ApiResponse, ApiRequest, Resource } from './resource.js';
 import type { Snapshots } from './snapshots.js';

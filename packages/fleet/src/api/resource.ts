@@ -1,7 +1,7 @@
 // An API resource is a path with a handler for each supported method. Handlers return responses,
 // and are independent of the HTTP server.
 import type { Readable } from 'node:stream';
-import type { Json } from './forms.js';
+import type { Json } from './json.js';
 
 export type Method = 'GET' | 'PUT' | 'DELETE' | 'PATCH' | 'POST';
 

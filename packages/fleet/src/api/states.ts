@@ -1,8 +1,8 @@
 // The API's resources for the systemd states of units.
 import type { Snapshot, UnitState } from '../model/snapshot.js';
 import { allStates } from '../model/views.js';
-import { stateToJson, omitEmpty } from './forms.js';
-import { paginate } from './pages.js';
+import { stateToJson, omitEmpty } from './json.js';
+import { paginate } from './pagination.js';
 import { errorResponse } from './resource.js';
 import type { Resource } from './resource.js';
 import type { Snapshots } from './snapshots.js';

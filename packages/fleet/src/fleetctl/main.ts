@@ -1,7 +1,7 @@
 // The entry point of fleetctl.
 import { spawn } from 'node:child_process';
 import { waitForExitCode, localMachineId, systemClock } from '@corral/kit';
-import type { Program } from './context.js';
+import type { Program } from './cli/context.js';
 import { runFleetctl } from './run.js';
 
 const interrupted = new AbortController();

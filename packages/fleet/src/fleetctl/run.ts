@@ -2,10 +2,10 @@
 import { errorMessage } from '@corral/kit';
 import { FleetError } from '../model/errors.js';
 import { fleetVersion } from '../model/version.js';
-import { readCommandLine } from './command-line.js';
-import type { CommandLine } from './command-line.js';
-import { commands } from './command-table.js';
-import type { Io, CommandHandler } from './context.js';
+import { readCommandLine } from './cli/command-line.js';
+import type { CommandLine } from './cli/command-line.js';
+import { commands } from './cli/command-table.js';
+import type { Io, CommandHandler } from './cli/context.js';
 
 /** Runs one command line and returns the exit code. Never rejects. */
 export async function runFleetctl(args: readonly string[], io: Io): Promise<number> {
@@ -31,7 +31,7 @@ export async function helpOrVersionText({
   if (command === 'version' || flags.isOn('version')) return `fleetctl version ${fleetVersion}\n`;
   const isHelp = command === '' || command === 'help';
   if (!isHelp && !flags.isOn('help')) return undefined;
-  const { commandHelp, globalHelp } = await import('./help.js');
+  const { commandHelp, globalHelp } = await import('./cli/help.js');
   const [topic = ''] = command === 'help' ? positionals : [command];
   if (topic === '') return globalHelp(fleetVersion);
   const definition = commands[topic];
@@ -49,11 +49,11 @@ async function runCommand({ command, flags, words: args }: CommandLine, io: Io):
       io.stderr('fd-forward works only on a fleet machine\n');
       return 1;
     }
-    const { forward } = await import('./fd-forward.js');
+    const { forward } = await import('./commands/fd-forward.js');
     return forward(args, io);
   }
   const run = await loadCommand(command);
-  const { connect } = await import('./connect.js');
+  const { connect } = await import('./connection/connect.js');
   const fleet = await connect(flags, io, command).catch((error: unknown) => {
     throw new Error(`Unable to initialize client: ${errorMessage(error)}`, { cause: error });
   });
@@ -69,22 +69,22 @@ async function loadCommand(command: string): Promise<CommandHandler> {
     case 'submit':
     case 'load':
     case 'start':
-      return (await import('./create.js')).run;
+      return (await import('./commands/start.js')).run;
     case 'stop':
     case 'unload':
     case 'destroy':
-      return (await import('./end.js')).run;
+      return (await import('./commands/stop.js')).run;
     case 'restart':
-      return (await import('./restart.js')).run;
+      return (await import('./commands/restart.js')).run;
     case 'cat':
     case 'explain':
-      return (await import('./one-unit.js')).run;
+      return (await import('./commands/cat-explain.js')).run;
     case 'status':
     case 'journal':
-      return (await import('./reports.js')).run;
+      return (await import('./commands/status-journal.js')).run;
     case 'ssh':
-      return (await import('./ssh.js')).run;
+      return (await import('./commands/ssh.js')).run;
     default:
-      return (await import('./list.js')).run;
+      return (await import('./commands/list.js')).run;
   }
 }

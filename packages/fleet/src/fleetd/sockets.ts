@@ -8,7 +8,7 @@ import { dirname } from 'node:path';
 import { errorMessage, unbracketHost } from '@corral/kit';
 import { FleetError } from '../model/errors.js';
 import type { Environment } from './settings.js';
-import { withBrowserGuard } from './visitors.js';
+import { withBrowserGuard } from './browser-guard.js';
 
 export type ListenAddress =
   | { readonly fd: number }

@@ -5,7 +5,7 @@ import { readRequirements } from '../model/requirements.js';
 import type { Job, Machine, Run, StartRequest, UnitState } from '../model/snapshot.js';
 import { unitNameProblem } from '../model/unit-name.js';
 import type { UnitFile } from '../model/unit-text.js';
-import { decodeJobHash, decodeMachine, decodeTargetState, decodeUnitState } from './forms.js';
+import { decodeJobHash, decodeMachine, decodeTargetState, decodeUnitState } from './encoding.js';
 
 /** Called for a key with an invalid value. */
 export type OnBadKey = (node: EtcdNode, reason: string) => void;

@@ -1,7 +1,7 @@
 // The registry keys through which the engines elect their leader.
 import type { EtcdClient } from '@corral/etcd-client';
 import type { Lease } from '../model/snapshot.js';
-import { encodeLease, decodeLease } from './forms.js';
+import { encodeLease, decodeLease } from './encoding.js';
 import { RegistryKeys } from './keys.js';
 
 const leaseParts = ['lease', 'engine-leader'];

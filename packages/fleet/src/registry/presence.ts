@@ -3,7 +3,7 @@
 // completed run.
 import type { EtcdClient } from '@corral/etcd-client';
 import type { Machine, UnitState } from '../model/snapshot.js';
-import { encodeMachine, decodeMachine, encodeUnitState } from './forms.js';
+import { encodeMachine, decodeMachine, encodeUnitState } from './encoding.js';
 import { RegistryKeys } from './keys.js';
 import type { KeyParts } from './keys.js';
 

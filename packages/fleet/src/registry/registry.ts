@@ -10,10 +10,10 @@ import type { UnitOption } from '../model/unit-text.js';
 import { unitProblem } from '../model/validation.js';
 import { readJobEntries, readMachines, readStates, attachUnitFiles } from './directories.js';
 import type { OnBadKey } from './directories.js';
-import { encodeJob } from './forms.js';
+import { encodeJob } from './encoding.js';
 import { RegistryKeys } from './keys.js';
 import { LeaseKeys } from './lease-keys.js';
-import { UnitTexts } from './texts.js';
+import { UnitTexts } from './unit-texts.js';
 
 /** fleet's default prefix, where its clients look. */
 export const defaultKeyPrefix = '/_coreos.com/fleet/';

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { AgentCluster } from '../support/daemon.js';
-import type { TestMachine } from '../support/daemon.js';
+import { AgentCluster } from '../support/agent-cluster.js';
+import type { TestMachine } from '../support/agent-cluster.js';
 import { useStore, readValuesUnder } from '../support/store.js';
 
 const client = useStore();

@@ -6,7 +6,7 @@ import { createFleetApi } from '../../src/api/server.js';
 import { Registry } from '../../src/registry/registry.js';
 import type { Snapshot } from '../../src/model/snapshot.js';
 import { TestApi } from '../support/api.js';
-import { buildMachine } from '../support/placing.js';
+import { buildMachine } from '../support/builders.js';
 
 const clock = new ManualClock();
 const log = new RecordingLog();

@@ -3,10 +3,10 @@ import { decide } from '../../src/engine/decide.js';
 import type { Decision, DecisionOptions } from '../../src/engine/decide.js';
 import { updateMemory } from '../../src/engine/memory.js';
 import type { EngineMemory } from '../../src/engine/memory.js';
-import { desiredUnitsOn } from '../../src/engine/units-on-machine.js';
+import { desiredUnitsOn } from '../../src/engine/desired-units.js';
 import type { Assignments } from '../../src/model/snapshot.js';
-import { applyTasks, buildCluster, placementsByUnit } from '../support/placing.js';
-import type { UnitSpec } from '../support/placing.js';
+import { applyTasks, buildCluster, placementsByUnit } from '../support/builders.js';
+import type { UnitSpec } from '../support/builders.js';
 
 const defaultOptions: DecisionOptions = {
   nowMs: 1_000_000,

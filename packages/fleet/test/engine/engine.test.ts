@@ -9,7 +9,7 @@ import { LeaseKeys } from '../../src/registry/lease-keys.js';
 import { Placements } from '../../src/registry/placements.js';
 import { Registry } from '../../src/registry/registry.js';
 import { TestCluster } from '../support/cluster.js';
-import { StoreConnection } from '../support/line.js';
+import { StoreConnection } from '../support/store-connection.js';
 import { useStore } from '../support/store.js';
 
 const client = useStore();

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { explainUnit } from '../../src/engine/explain.js';
 import type { Explanation } from '../../src/engine/explain.js';
-import { buildCluster } from '../support/placing.js';
-import type { UnitSpec } from '../support/placing.js';
+import { buildCluster } from '../support/builders.js';
+import type { UnitSpec } from '../support/builders.js';
 
 const longId = '1b7d49281b7d49281b7d49281b7d4928';
 const machines = { [longId]: { region: 'eu' }, m2: {} };

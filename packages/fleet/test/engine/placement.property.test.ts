@@ -3,9 +3,9 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { decide } from '../../src/engine/decide.js';
-import { desiredUnitsOn } from '../../src/engine/units-on-machine.js';
+import { desiredUnitsOn } from '../../src/engine/desired-units.js';
 import type { Assignments, Job } from '../../src/model/snapshot.js';
-import { applyTasks, buildCluster } from '../support/placing.js';
+import { applyTasks, buildCluster } from '../support/builders.js';
 
 const requirementLines = [
   'Conflicts=a@*.service',

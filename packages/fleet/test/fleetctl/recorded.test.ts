@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { FleetctlFixture } from '../support/fleetctl-world.js';
+import { FleetctlFixture } from '../support/fleetctl-fixture.js';
 import { fleetctl } from '../support/fleetctl.js';
 import { useStore } from '../support/store.js';
 

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { readConfig } from '../../src/fleetd/config.js';
 import type { FleetdConfig } from '../../src/fleetd/config.js';
-import { createTempDir } from '../support/folder.js';
+import { createTempDir } from '../support/temp-dir.js';
 
 let dir: string;
 let file: string;

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { RecordingLog } from '@corral/kit/testing';
 import { beforeEach, expect, it } from 'vitest';
 import { FenceFile } from '../../src/fleetd/fence-file.js';
-import { createTempDir } from '../support/folder.js';
+import { createTempDir } from '../support/temp-dir.js';
 
 let dir: string;
 let uptimeMs: number;

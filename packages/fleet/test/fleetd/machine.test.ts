@@ -3,7 +3,7 @@ import type { NetworkInterfaceInfo } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { localAddress, readMachineId } from '../../src/fleetd/machine.js';
-import { createTempDir } from '../support/folder.js';
+import { createTempDir } from '../support/temp-dir.js';
 
 describe('readMachineId', () => {
   it('returns the contents of the file', () => {

@@ -9,7 +9,7 @@ import { rawFetch } from '@corral/kit/testing';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { Registry } from '../../src/registry/registry.js';
 import type { Machine } from '../../src/model/snapshot.js';
-import { createTempDir } from '../support/folder.js';
+import { createTempDir } from '../support/temp-dir.js';
 import { useStore } from '../support/store.js';
 
 const client = useStore();

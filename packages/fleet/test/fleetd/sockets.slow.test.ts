@@ -10,7 +10,7 @@ import { rawFetch } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { inheritedSockets, parseListenAddress, serve } from '../../src/fleetd/sockets.js';
 import type { ListenAddress } from '../../src/fleetd/sockets.js';
-import { createTempDir } from '../support/folder.js';
+import { createTempDir } from '../support/temp-dir.js';
 
 /** A server that inherits its socket, as if systemd had started it. */
 const inheritingServerScript = `

@@ -9,7 +9,7 @@ import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { createReportsApi } from '../../src/api/server.js';
 import { MachineReports } from '../../src/fleetd/unit-reports.js';
 import { TestCluster } from '../support/cluster.js';
-import { createTempDir } from '../support/folder.js';
+import { createTempDir } from '../support/temp-dir.js';
 import { useStore } from '../support/store.js';
 
 const client = useStore();

@@ -4,7 +4,7 @@ import { Presence } from '../../src/registry/presence.js';
 import type { Registry } from '../../src/registry/registry.js';
 import { currentState } from '../../src/model/snapshot.js';
 import { TestCluster } from '../support/cluster.js';
-import { buildMachine } from '../support/placing.js';
+import { buildMachine } from '../support/builders.js';
 import { useStore, readValuesUnder } from '../support/store.js';
 
 const client = useStore();

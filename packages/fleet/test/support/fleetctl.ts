@@ -2,7 +2,7 @@
 import { PassThrough } from 'node:stream';
 import { everyUsingTimer, systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
-import type { Io } from '../../src/fleetctl/context.js';
+import type { Io } from '../../src/fleetctl/cli/context.js';
 import { runFleetctl } from '../../src/fleetctl/run.js';
 
 const speedup = 20;

@@ -2,10 +2,10 @@
 // reboots the machine.
 import { errorMessage, formatGoDuration } from '@corral/kit';
 import type { CoordinatorState } from './coordinator.js';
-import { RebootSlot } from './turn.js';
-import type { RebootSlotOptions } from './turn.js';
-import { needsReboot } from './updates.js';
-import type { UpdateSource } from './updates.js';
+import { RebootSlot } from './reboot-slot.js';
+import type { RebootSlotOptions } from './reboot-slot.js';
+import { needsReboot } from './update-source.js';
+import type { UpdateSource } from './update-source.js';
 
 /** The machine that locksmithd reboots. */
 export interface Machine {

@@ -14,8 +14,8 @@ import { runDaemon } from './daemon.js';
 import type { Machine } from './daemon.js';
 import { readSettings } from './settings.js';
 import type { Settings } from './settings.js';
-import { UpdateStatusWatcher, needsReboot } from './updates.js';
-import type { UpdateSource } from './updates.js';
+import { UpdateStatusWatcher, needsReboot } from './update-source.js';
+import type { UpdateSource } from './update-source.js';
 
 export type Io = ConnectDependencies &
   Pick<RebootLockOptions, 'prng'> & {

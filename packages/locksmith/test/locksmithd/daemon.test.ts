@@ -7,7 +7,7 @@ import { RebootLock } from '@corral/locksmith';
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { startDaemon } from '../support/daemon.js';
 import type { TestDaemon } from '../support/daemon.js';
-import { lockKey, useCluster } from '../support/store.js';
+import { lockKey, useCluster } from '../support/cluster.js';
 
 const cluster = useCluster();
 let lock: RebootLock;

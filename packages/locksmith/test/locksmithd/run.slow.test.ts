@@ -12,7 +12,7 @@ import { readSettings } from '../../src/locksmithd/settings.js';
 import { runLocksmithd } from '../../src/locksmithd/run.js';
 import type { Io } from '../../src/locksmithd/run.js';
 import { saveStatus } from '../../src/status-file.js';
-import { useCluster } from '../support/store.js';
+import { useCluster } from '../support/cluster.js';
 
 const cluster = useCluster();
 const needRebootStatus = { ...idleUpdate, operation: 'UPDATE_STATUS_UPDATED_NEED_REBOOT' } as const;

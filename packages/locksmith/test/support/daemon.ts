@@ -6,7 +6,7 @@ import { RebootLock, parseWindow } from '@corral/locksmith';
 import type { RebootLockOptions, UpdateStatus } from '@corral/locksmith';
 import { onTestFinished } from 'vitest';
 import { runDaemon } from '../../src/locksmithd/daemon.js';
-import type { UpdateSource } from '../../src/locksmithd/updates.js';
+import type { UpdateSource } from '../../src/locksmithd/update-source.js';
 
 type Operation = UpdateStatus['operation'];
 

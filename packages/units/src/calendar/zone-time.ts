@@ -1,6 +1,6 @@
 // Converts between instants and wall-clock times in a time zone. Both are in microseconds since the
 // Unix epoch. A wall-clock time is encoded as if it were UTC.
-import { readLinkTarget, resolveInRoot } from '../files/rooted.js';
+import { readLinkTarget, resolveInRoot } from '../files/root-paths.js';
 
 const formats = new Map<string, Intl.DateTimeFormat>();
 

@@ -11,8 +11,8 @@ import {
 } from 'node:fs';
 import { availableParallelism, release, totalmem } from 'node:os';
 import { globMatchesInRoot, globToRegExp } from '../files/glob.js';
-import { readNodeFile } from '../files/limited.js';
-import { pathExists, resolveInRoot } from '../files/rooted.js';
+import { readNodeFile } from '../files/size-limit.js';
+import { pathExists, resolveInRoot } from '../files/root-paths.js';
 import { parseBoolean } from '../files/unit-file.js';
 import { isFirstBoot } from './first-boot.js';
 

@@ -2,7 +2,7 @@
 // that programs can check it.
 import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { pathExists, resolveInRoot } from '../files/rooted.js';
+import { pathExists, resolveInRoot } from '../files/root-paths.js';
 
 const firstBootFlagPath = '/run/systemd/first-boot';
 const bootedMarkerPath = '/var/lib/systemd/booted';

@@ -8,7 +8,7 @@ import { UnitError } from '../files/unit-file.js';
 import type { UnitErrorCode } from '../files/unit-file.js';
 import { systemctlUnitManager } from '../manager/systemctl.js';
 import type { UnitManager, UnitStatus } from '../manager/unit-manager.js';
-import { callForm, watchCall } from './call-form.js';
+import { callForm, watchCall } from './wire-format.js';
 import type { NodeControl } from './node-control.js';
 
 type Environment = Readonly<Record<string, string | undefined>>;

@@ -7,7 +7,7 @@ import { CallParams, errorMessage, serveCalls } from '@corral/kit';
 import type { CallContext, CallHandler, CallServer } from '@corral/kit';
 import { UnitError } from '../files/unit-file.js';
 import type { UnitStatus } from '../manager/unit-manager.js';
-import { callForm, watchCall } from './call-form.js';
+import { callForm, watchCall } from './wire-format.js';
 import type { NodeControl } from './node-control.js';
 
 type MethodHandler = (

@@ -3,7 +3,7 @@
 import { mkdirSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { loadUnit } from './load.js';
-import { isFileName, pathExists, readLinkTarget, resolveInRoot } from './rooted.js';
+import { isFileName, pathExists, readLinkTarget, resolveInRoot } from './root-paths.js';
 import { expandSpecifiers } from './specifiers.js';
 import type { Unit } from './unit-file.js';
 

@@ -1,6 +1,6 @@
 // Matches glob patterns against the paths under a root directory. (glob(7))
 import { readdirSync } from 'node:fs';
-import { pathExists, resolveInRoot } from './rooted.js';
+import { pathExists, resolveInRoot } from './root-paths.js';
 
 /** Whether any path under `root` matches `pattern`. */
 export function globMatchesInRoot(root: string, pattern: string): boolean {

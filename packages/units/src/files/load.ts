@@ -3,8 +3,8 @@
 import { lstatSync, mkdirSync, readdirSync, readlinkSync, writeFileSync } from 'node:fs';
 import { basename, dirname, extname, join } from 'node:path';
 import { TextEncodingError, decodeText, errorMessage } from '@corral/kit';
-import { readNodeFile } from './limited.js';
-import { isFileName, pathExists, readLinkTarget, resolveInRoot } from './rooted.js';
+import { readNodeFile } from './size-limit.js';
+import { isFileName, pathExists, readLinkTarget, resolveInRoot } from './root-paths.js';
 import { Unit, UnitError, parseUnitFile } from './unit-file.js';
 
 export type LoadedUnit =

@@ -4,13 +4,13 @@ import { lstatSync, mkdirSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { resolveWithHostFallback } from '../conditions/conditions.js';
 import { globMatchesInRoot } from '../files/glob.js';
-import { pathExists, resolveInRoot } from '../files/rooted.js';
+import { pathExists, resolveInRoot } from '../files/root-paths.js';
 import { UnitError } from '../files/unit-file.js';
 import { readList, triggeredUnitName } from './kind-options.js';
 import type { KindOptions } from './kind-options.js';
 import type { PassiveUnitFile } from './passive-unit.js';
-import { PollingWatcher } from './polling-watch.js';
-import type { PolledEvents } from './polling-watch.js';
+import { PollingWatcher } from './polling-watcher.js';
+import type { PolledEvents } from './polling-watcher.js';
 
 type WatchedPath = {
   /** `changed` and `modified` fire once per change. The others are states, which fire for as long as they hold. */

@@ -4,7 +4,7 @@
 import { chmodSync, chownSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { errorMessage } from '@corral/kit';
-import { resolveInRoot } from '../files/rooted.js';
+import { resolveInRoot } from '../files/root-paths.js';
 import { UnitError } from '../files/unit-file.js';
 import type { Assignment } from '../files/unit-file.js';
 import { findAccount } from '../processes/accounts.js';
@@ -14,8 +14,8 @@ import type { KindOptions } from './kind-options.js';
 import { hasTraffic, openSocket, uniqueSocketName } from './listening-socket.js';
 import type { ListeningSocket } from './listening-socket.js';
 import type { PassiveUnitFile, WatcherContext } from './passive-unit.js';
-import { PollingWatcher } from './polling-watch.js';
-import type { PolledEvents } from './polling-watch.js';
+import { PollingWatcher } from './polling-watcher.js';
+import type { PolledEvents } from './polling-watcher.js';
 
 type SocketAddress = { readonly location: string; readonly text: string } & (
   | {

@@ -9,7 +9,7 @@ import { parseCalendar } from '../calendar/calendar.js';
 import type { Calendar } from '../calendar/calendar.js';
 import { nextElapse } from '../calendar/next-elapse.js';
 import { localZone } from '../calendar/zone-time.js';
-import { pathExists, resolveInRoot } from '../files/rooted.js';
+import { pathExists, resolveInRoot } from '../files/root-paths.js';
 import { UnitError, parseTimeSpan } from '../files/unit-file.js';
 import type { Assignment } from '../files/unit-file.js';
 import type { Trigger } from '../manager/unit-manager.js';

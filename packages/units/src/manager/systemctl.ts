@@ -7,7 +7,7 @@ import type { UnitErrorCode } from '../files/unit-file.js';
 import { checkUnitName } from '../files/unit-name.js';
 import { lastLine, runProgram } from '../processes/run-program.js';
 import type { ProgramResult, ProgramRunner } from '../processes/run-program.js';
-import { parseListUnitsOutput, parseShowOutput, showProperties } from './shown-units.js';
+import { parseListUnitsOutput, parseShowOutput, showProperties } from './systemctl-output.js';
 import { formatStates, notFoundStatus } from './unit-manager.js';
 import type { UnitManager, UnitStatus } from './unit-manager.js';
 

@@ -1,6 +1,6 @@
 // The options that units may have, and all other service options of systemd 252, grouped by how
 // they are treated. docs/cloud-configs.md has the same information as a table.
-import { directoryOptions } from './service-folders.js';
+import { directoryOptions } from './service-directories.js';
 import { limitOptions } from './service-limits.js';
 
 const splitNames = (text: string): readonly string[] => text.trim().split(/\s+/);

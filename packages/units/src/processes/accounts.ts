@@ -1,7 +1,7 @@
 // Looks up the accounts for User= and Group= in a root directory. (passwd(5), group(5),
 // systemd.exec(5))
-import { readNodeFile } from '../files/limited.js';
-import { pathExists, resolveInRoot } from '../files/rooted.js';
+import { readNodeFile } from '../files/size-limit.js';
+import { pathExists, resolveInRoot } from '../files/root-paths.js';
 import { CannotRun } from './cannot-run.js';
 
 export type Account = {

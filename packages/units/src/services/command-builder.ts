@@ -3,7 +3,7 @@
 import { relative } from 'node:path';
 import { heldPipeVariable } from '@corral/kit';
 import { readText } from '../files/load.js';
-import { pathExists, resolveInRoot } from '../files/rooted.js';
+import { pathExists, resolveInRoot } from '../files/root-paths.js';
 import { expandSpecifiers } from '../files/specifiers.js';
 import type { SpecifierValues } from '../files/specifiers.js';
 import { UnitError } from '../files/unit-file.js';
@@ -14,8 +14,8 @@ import {
   directoryEnvironment,
   createDirectories,
   removeDirectories,
-} from '../options/service-folders.js';
-import type { ServiceDirectory } from '../options/service-folders.js';
+} from '../options/service-directories.js';
+import type { ServiceDirectory } from '../options/service-directories.js';
 import { stdioFiles } from '../options/service-stdio.js';
 import { accountEnvironment, findAccount } from '../processes/accounts.js';
 import type { Account } from '../processes/accounts.js';

@@ -3,8 +3,8 @@
 // WatchdogSec=; sd_notify(3))
 import { errorMessage } from '@corral/kit';
 import type { Clock, Timer } from '@corral/kit';
-import { readNodeFile } from '../files/limited.js';
-import { resolveInRoot } from '../files/rooted.js';
+import { readNodeFile } from '../files/size-limit.js';
+import { resolveInRoot } from '../files/root-paths.js';
 import { UnitError } from '../files/unit-file.js';
 import type { ExecLine } from '../options/command-line.js';
 import type { Service } from '../options/service.js';

@@ -5,7 +5,7 @@ import { dirname } from 'node:path';
 import { errorMessage } from '@corral/kit';
 import { disableUnit, enableUnit } from '../files/enable.js';
 import { resolveAlias } from '../files/load.js';
-import { resolveInRoot } from '../files/rooted.js';
+import { resolveInRoot } from '../files/root-paths.js';
 import { expandSpecifiers } from '../files/specifiers.js';
 import { UnitError, parseBoolean } from '../files/unit-file.js';
 import { checkUnitName } from '../files/unit-name.js';

@@ -1,8 +1,8 @@
 // Fakes for tests.
 export { FakePower } from './fake-power.js';
 export { FakeUnits } from './fake-units.js';
-export { managerContractTests } from './manager-rules.js';
-export type { ManagerContractTest } from './manager-rules.js';
+export { managerContractTests } from './manager-contract.js';
+export type { ManagerContractTest } from './manager-contract.js';
 
 // Deprecated aliases for names that earlier releases exported.
 export {
@@ -10,4 +10,4 @@ export {
   managerContractTests as managerRules,
   /** @deprecated Use `ManagerContractTest`. */
   type ManagerContractTest as ManagerRule,
-} from './manager-rules.js';
+} from './manager-contract.js';

@@ -2,7 +2,7 @@
 import { symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { fakeNode } from '../node-root.js';
+import { fakeNode } from '../test-node.js';
 
 function nodeWithCondition(condition: string) {
   return fakeNode({ 'a.service': `[Unit]\n${condition}\n[Service]\nExecStart=/a\n` });

@@ -5,11 +5,11 @@ import { sendCall } from '@corral/kit';
 import type { CallCodec } from '@corral/kit';
 import { FakeUnits, managerContractTests } from '@corral/units/testing';
 import { describe, expect, it } from 'vitest';
-import { callForm } from '../../src/control/call-form.js';
+import { callForm } from '../../src/control/wire-format.js';
 import { openControl, localUnitManager } from '../../src/control/open-control.js';
 import { serveControl } from '../../src/control/serve-control.js';
 import type { UnitManager } from '../../src/manager/unit-manager.js';
-import { createTestNode, waitUntil } from '../node-root.js';
+import { createTestNode, waitUntil } from '../test-node.js';
 
 /** The socket's path exceeds the length limit for Unix sockets, as it can in a long home directory. */
 async function serveTestNode(units?: UnitManager) {

@@ -4,7 +4,7 @@ import { loadUnit } from '../../src/files/load.js';
 import { checkUnitText } from '../../src/options/check-text.js';
 import { parseEnvironmentFile } from '../../src/options/command-line.js';
 import { ignoredOptionWarnings } from '../../src/options/known-options.js';
-import { createTestNode } from '../node-root.js';
+import { createTestNode } from '../test-node.js';
 
 const service = '[Service]\nExecStart=/bin/true\n';
 

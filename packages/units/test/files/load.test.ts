@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { enableUnit } from '../../src/files/enable.js';
 import { loadUnit } from '../../src/files/load.js';
-import { resolveInRoot } from '../../src/files/rooted.js';
-import { createTestNode } from '../node-root.js';
+import { resolveInRoot } from '../../src/files/root-paths.js';
+import { createTestNode } from '../test-node.js';
 
 function loadValues(root: string, name: string, key: string): readonly string[] | string {
   const loaded = loadUnit(root, name);

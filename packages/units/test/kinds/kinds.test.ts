@@ -1,7 +1,7 @@
 // Targets, other units without a process, and the unit types that process nodes do not support.
 import { describe, expect, it } from 'vitest';
-import { fakeNode } from '../node-root.js';
-import type { FakeNode } from '../node-root.js';
+import { fakeNode } from '../test-node.js';
+import type { FakeNode } from '../test-node.js';
 
 /** Creates a node with the given units. Each service runs a program named after it. */
 function nodeWithUnits(units: Readonly<Record<string, string>>): FakeNode {

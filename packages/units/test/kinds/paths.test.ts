@@ -2,8 +2,8 @@
 import { appendFileSync, mkdirSync, rmSync, statSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { fakeNode } from '../node-root.js';
-import type { TestNode } from '../node-root.js';
+import { fakeNode } from '../test-node.js';
+import type { TestNode } from '../test-node.js';
 
 /**
  * Creates a node with an active a.path that has these lines, and an a.service that runs until the

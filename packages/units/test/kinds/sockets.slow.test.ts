@@ -6,8 +6,8 @@ import type { NetConnectOpts } from 'node:net';
 import { join } from 'node:path';
 import { uniqueProcessNumber } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { createTestNode, identityMapping, waitUntil } from '../node-root.js';
-import type { TestNode } from '../node-root.js';
+import { createTestNode, identityMapping, waitUntil } from '../test-node.js';
+import type { TestNode } from '../test-node.js';
 
 const address = `127.8.${1 + (await uniqueProcessNumber())}.1`;
 const port = 4100;

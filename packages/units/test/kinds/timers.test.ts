@@ -3,7 +3,7 @@ import { symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { runSystemctl } from '../../src/programs/systemctl/run.js';
-import { fakeNode } from '../node-root.js';
+import { fakeNode } from '../test-node.js';
 
 /**
  * Creates a node with an a.timer that has these lines, and an a.service whose program by default

@@ -8,8 +8,8 @@ import { isAlive } from '@corral/kit';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { findInvocationProcesses } from '../../src/processes/process-table.js';
 import { machineProcesses } from '../../src/processes/processes.js';
-import { createTestNode, identityMapping, waitUntil } from '../node-root.js';
-import type { TestNode } from '../node-root.js';
+import { createTestNode, identityMapping, waitUntil } from '../test-node.js';
+import type { TestNode } from '../test-node.js';
 
 /** Returns the unit's log without the supervisor's lines. */
 function programOutput(node: TestNode, name: string): string {

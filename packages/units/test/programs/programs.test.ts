@@ -11,8 +11,8 @@ import { runJournalctl } from '../../src/programs/journalctl/run.js';
 import type { ProgramContext } from '../../src/programs/program.js';
 import { runSystemctl } from '../../src/programs/systemctl/run.js';
 import { formatTimeAgo } from '../../src/programs/systemctl/times.js';
-import { fakeNode, createTestNode } from '../node-root.js';
-import type { TestNode } from '../node-root.js';
+import { fakeNode, createTestNode } from '../test-node.js';
+import type { TestNode } from '../test-node.js';
 
 type RunResult = { readonly code: number; readonly out: string; readonly err: string };
 

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { isAlive } from '@corral/kit';
 import { expect, it } from 'vitest';
 import { notifyProblem } from '../../src/processes/notify-socket.js';
-import { createTestNode, waitUntil } from '../node-root.js';
-import type { TestNode } from '../node-root.js';
+import { createTestNode, waitUntil } from '../test-node.js';
+import type { TestNode } from '../test-node.js';
 
 function readFileOrEmpty(node: TestNode, path: string): string {
   const hostPath = join(node.path, path);

@@ -1,6 +1,6 @@
 // Readiness and main process detection for each service type, with fake processes.
 import { describe, expect, it } from 'vitest';
-import { serviceNode, flushPromises } from '../node-root.js';
+import { serviceNode, flushPromises } from '../test-node.js';
 
 function nodeWithService(service: string) {
   const node = serviceNode(service);

@@ -1,7 +1,7 @@
 // Failures that end a start before the program runs, and how Restart= treats them.
 // (systemd.service(5), Restart=)
 import { describe, expect, it } from 'vitest';
-import { createTestNode, serviceNode, flushPromises } from '../node-root.js';
+import { createTestNode, serviceNode, flushPromises } from '../test-node.js';
 
 it('restarts a service until its EnvironmentFile= exists', async () => {
   const lines = 'ExecStart=/a\nEnvironmentFile=/run/late\nRestart=always\nRestartSec=2';

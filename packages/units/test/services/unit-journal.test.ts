@@ -1,6 +1,6 @@
 // The supervisor's own messages in a unit's log, which record its starts and exits.
 import { expect, it } from 'vitest';
-import { createTestNode, serviceNode, flushPromises } from '../node-root.js';
+import { createTestNode, serviceNode, flushPromises } from '../test-node.js';
 
 function nodeWithService(service: string) {
   const node = serviceNode(service);

@@ -3,8 +3,8 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { UnitCommand } from '../../src/supervisor/boot.js';
-import { fakeNode } from '../node-root.js';
-import type { FakeNode } from '../node-root.js';
+import { fakeNode } from '../test-node.js';
+import type { FakeNode } from '../test-node.js';
 
 /**
  * Creates a node with a oneshot for each name, with the given [Unit] lines, and an etcd2.service

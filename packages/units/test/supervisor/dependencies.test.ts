@@ -1,7 +1,7 @@
 // Ordering and dependencies between units, with fake processes.
 import { describe, expect, it } from 'vitest';
-import { fakeNode, flushPromises } from '../node-root.js';
-import type { FakeNode } from '../node-root.js';
+import { fakeNode, flushPromises } from '../test-node.js';
+import type { FakeNode } from '../test-node.js';
 
 function nodeWithServices(units: Readonly<Record<string, string>>): FakeNode {
   const node = fakeNode();

@@ -1,6 +1,6 @@
 // Relations between units beyond ordering and requirements, with fake processes.
 import { describe, expect, it } from 'vitest';
-import { fakeNode, flushPromises } from '../node-root.js';
+import { fakeNode, flushPromises } from '../test-node.js';
 
 function nodeWithServices(units: Readonly<Record<string, string>>) {
   const node = fakeNode();

@@ -3,7 +3,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { managerContractTests } from '@corral/units/testing';
 import { describe, expect, it } from 'vitest';
-import { fakeNode, createTestNode, serviceNode } from '../node-root.js';
+import { fakeNode, createTestNode, serviceNode } from '../test-node.js';
 
 describe("the supervisor's unit manager", () => {
   it.each(managerContractTests)('$name', async ({ check }) => {

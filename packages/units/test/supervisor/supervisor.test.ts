@@ -1,6 +1,6 @@
 // The supervisor, with fake processes and a manual clock.
 import { describe, expect, it } from 'vitest';
-import { fakeNode, serviceNode, flushPromises } from '../node-root.js';
+import { fakeNode, serviceNode, flushPromises } from '../test-node.js';
 
 describe('starting a service', () => {
   it('runs ExecStartPre, ExecStart and ExecStartPost in order', async () => {

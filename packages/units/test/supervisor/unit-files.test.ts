@@ -3,7 +3,7 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { fakeNode } from '../node-root.js';
+import { fakeNode } from '../test-node.js';
 
 const fixturesDir = join(import.meta.dirname, 'files');
 

@@ -1,5 +1,5 @@
 // The verbs of systemctl(1) that report the state of units.
-import { timestampProperties } from '../../manager/shown-units.js';
+import { timestampProperties } from '../../manager/systemctl-output.js';
 import type { UnitStatus } from '../../manager/unit-manager.js';
 import { formatEntry } from '../journal-entries.js';
 import { readLastEntries } from '../journal-reader.js';

@@ -1,0 +1,51 @@
+// The `restart` command. It restarts units one at a time, so that some instances of a service keep
+// running.
+import { isGlobal } from '../../model/views.js';
+import type { UnitView } from '../../model/views.js';
+import type { Context } from '../cli/context.js';
+import { UnitCheckers } from './unit-checkers.js';
+import { submitUnits } from './submission.js';
+import { waitForUnits } from './wait-for-units.js';
+import { relaunch } from './start.js';
+
+export async function run(context: Context): Promise<number> {
+  if (context.args.length === 0) {
+    context.stderr('No units given\n');
+    return 0;
+  }
+  const names = await submitUnits(context);
+  if (names === undefined) return 1;
+  let isSuccess = true;
+  for (const name of names) {
+    const unit = await context.fleet.unit(name);
+    if (unit === undefined) throw new Error(`Unit ${name} was destroyed in the meantime`);
+    if (!(await restart(context, unit))) isSuccess = false;
+  }
+  return isSuccess ? 0 : 1;
+}
+
+/** Resolves to false on failure. An inactive unit is skipped, which fleet does not count as a failure. */
+async function restart(context: Context, unit: UnitView): Promise<boolean> {
+  const { fleet, flags, stdout, stderr } = context;
+  const { name, targetState } = unit;
+  if (targetState === 'inactive') {
+    stderr(`Unable to restart unit ${name} in state inactive\n`);
+    return true;
+  }
+  if (isGlobal(unit)) {
+    if (await fleet.requestStart(name, 'restart')) {
+      stdout(`Triggered global unit ${name} restart\n`);
+      return true;
+    }
+    stderr(`This fleetd cannot restart global units. Use fleetctl stop ${name}, then start\n`);
+    return false;
+  }
+  const checkers = new UnitCheckers(context);
+  if (targetState === 'loaded') {
+    checkers.recordStateBeforeStart(name, (await fleet.states(name))[0]);
+    await fleet.setTargetState(name, 'launched');
+  } else if (!(await relaunch(context, name, checkers))) return false;
+  if (!flags.isOn('no-block')) return waitForUnits(context, [name], checkers.isStarted);
+  stdout(`Triggered unit ${name} restart\n`);
+  return true;
+}

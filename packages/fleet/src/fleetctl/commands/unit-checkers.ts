@@ -1,0 +1,150 @@
+// Decides when a unit counts as started, stopped, unloaded or gone. In fleet, "launched" only means
+// that a start was requested, so these checks also consider the state that systemd reports.
+import type { Clock } from '@corral/kit';
+import type { UnitState } from '../../model/snapshot.js';
+import type { UnitView } from '../../model/views.js';
+import type { Context } from '../cli/context.js';
+import { MachineNames } from './machine-names.js';
+import { done } from './wait-for-units.js';
+import type { UnitChecker, UnitObservation, Verdict } from './wait-for-units.js';
+
+/**
+ * How long an unchanged state is considered possibly stale. Machines report once per second, so a
+ * request takes a while to show.
+ */
+const settleTimeMs = 3_000;
+/** The systemd active states of a running unit. */
+export const runningStates = ['active', 'reloading'];
+const transitionalStates = ['activating', 'deactivating', 'maintenance'];
+
+export class UnitCheckers {
+  readonly #fleet: Context['fleet'];
+  readonly #names: MachineNames;
+  readonly #clock: Clock;
+  readonly #stdout: (text: string) => void;
+  /** The active state of each unit before its start was requested. */
+  readonly #stateBeforeStart = new Map<string, string | undefined>();
+  /** The current active state of each launched unit, and when it was first observed. */
+  readonly #stateSince = new Map<string, { readonly state: string; readonly observedAt: number }>();
+
+  constructor({ fleet, clock, stdout }: Pick<Context, 'fleet' | 'clock' | 'stdout'>) {
+    this.#fleet = fleet;
+    this.#names = new MachineNames(fleet);
+    this.#clock = clock;
+    this.#stdout = stdout;
+  }
+
+  /**
+   * Records a unit's state before it is started, so that `isStarted` does not mistake an old
+   * failure for a new one.
+   */
+  recordStateBeforeStart(name: string, state: UnitState | undefined): void {
+    this.#stateBeforeStart.set(name, state?.activeState);
+  }
+
+  readonly isStarted: UnitChecker = async (name, observation) => {
+    const { unit } = observation;
+    if (unit === undefined) return destroyedVerdict;
+    if (unit.targetState !== 'launched')
+      return { kind: 'failed', reason: 'was stopped in the meantime' };
+    if (unit.currentState !== 'launched') return this.#unplacedVerdict(unit);
+    if (!this.#stateSince.has(name)) await this.#printState(unit);
+    const state = findCurrentState(observation);
+    const timeInStateMs = this.#timeInStateMs(name, state?.activeState ?? '');
+    const machine = await this.#describeMachine(unit);
+    if (state === undefined) return waiting(`has no state on ${machine} yet`);
+    const { activeState, subState, loadState, hash } = state;
+    const stateText = `${activeState} (${subState})`;
+    if (hash !== '' && hash !== unit.file.hash)
+      return waiting(`still has its old unit file on ${machine}`);
+    if (runningStates.includes(activeState) && loadState === 'loaded') return done;
+    if (transitionalStates.includes(activeState)) return waiting(`is ${stateText} on ${machine}`);
+    const isNewFailure = activeState === 'failed' && this.#stateBeforeStart.get(name) !== 'failed';
+    if (!isNewFailure && timeInStateMs < settleTimeMs)
+      return waiting(`is still ${stateText} on ${machine}`);
+    if (isOneshot(unit) && activeState === 'inactive' && loadState === 'loaded') return done;
+    const problem = loadState === 'loaded' ? `is ${stateText}` : `cannot be loaded (${loadState})`;
+    return { kind: 'failed', reason: `${problem} on ${machine}. See fleetctl status ${name}` };
+  };
+
+  /** Done when the unit is no longer running. It stays loaded on its machine. */
+  readonly isStopped: UnitChecker = async (name, observation) => {
+    const { unit } = observation;
+    if (unit === undefined) return destroyedVerdict;
+    const state = findCurrentState(observation);
+    const machine = await this.#describeMachine(unit);
+    if (unit.currentState === 'launched') return waiting(`is still launched on ${machine}`);
+    if (
+      state !== undefined &&
+      [...runningStates, ...transitionalStates].includes(state.activeState)
+    ) {
+      return waiting(`is ${state.activeState} (${state.subState}) on ${machine}`);
+    }
+    this.recordStateBeforeStart(name, state);
+    await this.#printState(unit);
+    return done;
+  };
+
+  readonly isLoaded: UnitChecker = async (name, observation) => {
+    const { unit } = observation;
+    if (unit?.currentState === 'inactive') return this.#unplacedVerdict(unit);
+    return this.isStopped(name, observation);
+  };
+
+  readonly isUnloaded: UnitChecker = async (_name, { unit }) => {
+    if (unit === undefined) return destroyedVerdict;
+    if (unit.currentState !== 'inactive')
+      return waiting(`is still on ${await this.#describeMachine(unit)}`);
+    await this.#printState(unit);
+    return done;
+  };
+
+  /** Done when no machine reports a state for the destroyed unit any more. */
+  readonly isGone: UnitChecker = async (_name, { states }) => {
+    const [state] = states;
+    if (state === undefined) return done;
+    return waiting(`is still on ${await this.#names.format(state.machineId)}`);
+  };
+
+  #timeInStateMs(name: string, state: string): number {
+    const now = this.#clock.now();
+    if (this.#stateSince.get(name)?.state !== state)
+      this.#stateSince.set(name, { state, observedAt: now });
+    return now - (this.#stateSince.get(name)?.observedAt ?? now);
+  }
+
+  async #unplacedVerdict({ name, machineId }: UnitView): Promise<Verdict> {
+    if (machineId === undefined) {
+      const reason = (await this.#fleet.explain(name))?.summary;
+      return waiting(
+        `has no machine: ${reason ?? 'no machine matches, or no fleetd is scheduling units'}`,
+      );
+    }
+    return waiting(`has not been loaded by ${await this.#names.format(machineId)} yet`);
+  }
+
+  async #printState(unit: UnitView): Promise<void> {
+    // An inactive unit may still have a machine, because the engine unschedules it a moment later.
+    const isUnplaced = unit.currentState === 'inactive' || unit.machineId === undefined;
+    const machineSuffix = isUnplaced ? '' : ` on ${await this.#describeMachine(unit)}`;
+    this.#stdout(`Unit ${unit.name} ${unit.currentState}${machineSuffix}\n`);
+  }
+
+  async #describeMachine({ machineId }: UnitView): Promise<string> {
+    return machineId === undefined ? 'no machine' : this.#names.format(machineId);
+  }
+}
+
+const destroyedVerdict: Verdict = { kind: 'failed', reason: 'was destroyed in the meantime' };
+
+function waiting(reason: string): Verdict {
+  return { kind: 'waiting', reason };
+}
+
+function findCurrentState({ unit, states }: UnitObservation): UnitState | undefined {
+  return states.find(({ machineId }) => machineId === unit?.machineId);
+}
+
+function isOneshot({ file }: UnitView): boolean {
+  return file.options.some(({ name, value }) => name === 'Type' && value === 'oneshot');
+}

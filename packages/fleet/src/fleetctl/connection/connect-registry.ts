@@ -1,0 +1,26 @@
+// Connects directly to the registry in etcd, for --driver=etcd.
+import { EtcdClient, defaultEndpoints } from '@corral/etcd-client';
+import { createDialMap, dialVariable, jsonLogger } from '@corral/kit';
+import type { ClientTls } from '@corral/kit';
+import { Registry } from '../../registry/registry.js';
+import type { Flags } from '../cli/command-line.js';
+import type { Io } from '../cli/context.js';
+import type { Fleet } from '../drivers/fleet.js';
+import { RegistryDriver } from '../drivers/registry-driver.js';
+
+export function connectRegistry(flags: Flags, io: Io, tls: Partial<ClientTls>): Fleet {
+  const endpoints = (flags.given('endpoint') ?? defaultEndpoints).split(',');
+  const trace = flags.isOn('debug') ? io.stderr : (): undefined => undefined;
+  const timeoutMs = flags.number('request-timeout') * 1_000;
+  const etcd = new EtcdClient({
+    endpoints,
+    rounds: 1,
+    headerTimeoutMs: timeoutMs,
+    dialMap: createDialMap(io.environment[dialVariable]),
+    ...tls,
+    onRequest: (endpoint, { method, path }) => trace(`${method} ${endpoint}${path}\n`),
+  });
+  const logger = jsonLogger({ clock: io.clock, write: trace });
+  const prefix = flags.text('etcd-key-prefix');
+  return new RegistryDriver(new Registry({ etcd, prefix, logger }), etcd);
+}

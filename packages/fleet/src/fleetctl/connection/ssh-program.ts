@@ -1,0 +1,80 @@
+// Builds and runs ssh command lines. Using the ssh program means that the user's configuration,
+// keys and known hosts apply.
+import { createDialMap, dialVariable, parseNodeAddress } from '@corral/kit';
+import type { Flags } from '../cli/command-line.js';
+import type { Context } from '../cli/context.js';
+
+/**
+ * Runs ssh and resolves to its exit code. Resolves to 1 without running it if `host` is a process
+ * node, because ssh would reach the host machine instead.
+ */
+export function runSsh(
+  { flags, environment, stderr, runProgram }: Context,
+  host: string,
+  ...sshArgs: readonly [words: readonly string[], options?: readonly string[]]
+): Promise<number> {
+  const dial = environment[dialVariable];
+  const sharesMachine = host === parseNodeAddress(dial) || createDialMap(dial)(host) !== host;
+  if (!sharesMachine) return runProgram(sshCommand(flags, host, ...sshArgs));
+  const reason = 'process nodes have no sshd';
+  stderr(
+    `${reason}, so ssh to ${host} would reach the host instead. Use corral shell or corral exec\n`,
+  );
+  return Promise.resolve(1);
+}
+
+/** Builds an ssh command line. `options` precede the host, and `remoteArgs` go to the remote shell. */
+function sshCommand(
+  flags: Flags,
+  host: string,
+  remoteArgs: readonly string[] = [],
+  options: readonly string[] = [],
+): readonly string[] {
+  const user = flags.text('ssh-username');
+  const tunnel = flags.text('tunnel');
+  const port = flags.text('ssh-port');
+  return [
+    'ssh',
+    ...commonOptions(flags),
+    ...(port === '' || port === '22' ? [] : ['-p', port]),
+    ...(tunnel === '' ? [] : ['-J', `${user}@${tunnel}`]),
+    ...options,
+    '--',
+    host,
+    ...remoteArgs,
+  ];
+}
+
+/**
+ * Builds the ssh command that forwards the local `socketPath` to `target`, which is a socket or
+ * HOST:PORT as seen from the --tunnel host.
+ */
+export function tunnelCommand(flags: Flags, socketPath: string, target: string): readonly string[] {
+  const [, host = '', port] = /^(.*?)(?::(\d+))?$/.exec(flags.text('tunnel')) ?? [];
+  const forward = ['-N', '-o', 'ExitOnForwardFailure=yes', '-L', `${socketPath}:${target}`];
+  return [
+    'ssh',
+    ...commonOptions(flags),
+    ...(port === undefined ? [] : ['-p', port]),
+    ...forward,
+    '--',
+    host,
+  ];
+}
+
+function commonOptions(flags: Flags): readonly string[] {
+  const knownHosts = flags.text('known-hosts-file');
+  return [
+    '-o',
+    `ConnectTimeout=${Math.ceil(flags.number('ssh-timeout'))}`,
+    ...(knownHosts === '' ? [] : ['-o', `UserKnownHostsFile=${knownHosts}`]),
+    ...(flags.isOn('strict-host-key-checking') ? [] : ['-o', 'StrictHostKeyChecking=no']),
+    '-l',
+    flags.text('ssh-username'),
+  ];
+}
+
+/** Quotes an argument so that a shell passes it through unchanged. */
+export function shellQuote(arg: string): string {
+  return /^[\w@%+=:,./-]+$/.test(arg) ? arg : `'${arg.replaceAll("'", String.raw`'\''`)}'`;
+}

@@ -1,0 +1,116 @@
+// Test machines that each run a real agent, with fake units and a manual clock.
+import { ManualClock, RecordingLog } from '@corral/kit/testing';
+import { FakeUnits } from '@corral/units/testing';
+import { vi } from 'vitest';
+import { Agent } from '../../src/agent/agent.js';
+import { ClusterView } from '../../src/registry/cluster-view.js';
+import { Presence } from '../../src/registry/presence.js';
+import { Registry } from '../../src/registry/registry.js';
+import type { ProbeResult } from '../../src/model/outage.js';
+import type { TargetState } from '../../src/model/snapshot.js';
+import { TestCluster, sleepText } from './cluster.js';
+import { StoreConnection } from './store-connection.js';
+import { buildMachine } from './builders.js';
+
+const agentTtlMs = 30_000;
+
+/** `FakeUnits` starts a unit only if it is down, so a restart must stop it first. */
+class RestartableUnits extends FakeUnits {
+  override async command(command: string, unit: string): Promise<string> {
+    if (command === 'restart') await this.stop(unit);
+    return super.command('start', unit);
+  }
+}
+
+export type TestMachine = {
+  readonly agent: Agent;
+  readonly units: FakeUnits;
+  readonly connection: StoreConnection;
+  readonly log: RecordingLog;
+  /** The results that the machine gets when it probes the store's members. */
+  readonly store: { probeResults: readonly ProbeResult[] };
+  /** Ends the agent, leaving its units untouched. */
+  crash(): Promise<void>;
+};
+
+export class AgentCluster extends TestCluster {
+  readonly clock = new ManualClock();
+  readonly #crashFunctions: (() => Promise<void>)[] = [];
+
+  start(
+    machineId: string,
+    {
+      units = new RestartableUnits(),
+      metadata = {},
+      publicIp = '10.0.0.1',
+    }: {
+      readonly units?: FakeUnits;
+      readonly metadata?: Readonly<Record<string, string>>;
+      readonly publicIp?: string;
+    } = {},
+  ): TestMachine {
+    const { prefix, clock } = this;
+    const connection = new StoreConnection(this.etcd);
+    const log = new RecordingLog();
+    const { etcd } = connection;
+    const registry = new Registry({ etcd, prefix, logger: log });
+    const shared = { etcd, prefix, registry, clock, logger: log };
+    const view = new ClusterView({ ...shared, rereadMs: 10_000, isWatching: true });
+    const store: TestMachine['store'] = { probeResults: ['silent', 'silent', 'silent'] };
+    const storeMembers = {
+      refresh: () => Promise.resolve(),
+      probeAll: () => Promise.resolve(store.probeResults),
+      close: () => undefined,
+    };
+    const agent = new Agent({
+      ...shared,
+      machineId,
+      view,
+      units,
+      ttlMs: agentTtlMs,
+      storeMembers,
+      fenceMemory: { ageMs: () => undefined, keep: () => undefined },
+      machine: () => ({ ...buildMachine(machineId, metadata), publicIp }),
+      presence: new Presence({ etcd, prefix, machineId, ttlMs: agentTtlMs }),
+    });
+    const crash = async (): Promise<void> => {
+      connection.isCut = true;
+      await view.close();
+      await agent.abandon();
+    };
+    this.#crashFunctions.push(crash);
+    return { agent, units, connection, log, store, crash };
+  }
+
+  async launch(
+    name: string,
+    { on, text = '', state = 'launched' }: { on?: string; text?: string; state?: TargetState } = {},
+  ): Promise<void> {
+    await this.submit(name, state, sleepText + text);
+    if (on !== undefined) await this.place(name, on);
+  }
+
+  /** Advances the clock until the assertion passes. */
+  async advanceUntil(assertion: () => void | Promise<void>): Promise<void> {
+    await vi.waitFor(
+      async () => {
+        await this.clock.advance(100);
+        await assertion();
+      },
+      // A busy machine needs several real seconds for one minute on the manual clock.
+      { timeout: 30_000, interval: 10 },
+    );
+  }
+
+  /** Advances the clock by `ms`, letting the requests on `connections` finish after each step. */
+  async advance(ms: number, ...connections: readonly StoreConnection[]): Promise<void> {
+    for (let elapsedMs = 0; elapsedMs < ms; elapsedMs += 500) {
+      await this.clock.advance(500);
+      for (const connection of connections) await connection.waitUntilIdle();
+    }
+  }
+
+  async close(): Promise<void> {
+    await Promise.all(this.#crashFunctions.splice(0).map((crash) => crash()));
+  }
+}

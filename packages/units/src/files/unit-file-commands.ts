@@ -1,0 +1,150 @@
+// Lists and modifies the unit files under a root directory, as systemctl(1) does.
+import { lstatSync, readdirSync, rmSync } from 'node:fs';
+import { disableUnit, enableUnit, linkDir, findLinksTo, makeLink } from './enable.js';
+import type { Persistence, LinkChange } from './enable.js';
+import { findUnitFiles, loadUnit, readText, searchPath } from './load.js';
+import { pathExists, readLinkTarget, resolveInRoot } from './root-paths.js';
+import { UnitError } from './unit-file.js';
+import type { Unit } from './unit-file.js';
+import { checkUnitName, isUnitName } from './unit-name.js';
+
+export type UnitFileState =
+  | 'enabled'
+  | 'enabled-runtime'
+  | 'linked'
+  | 'linked-runtime'
+  | 'masked'
+  | 'masked-runtime'
+  | 'static'
+  | 'indirect'
+  | 'disabled'
+  | 'bad';
+
+/** The unit file commands of systemctl(1). All methods throw UnitError. */
+export interface UnitFiles {
+  enable(unit: string, persistence: Persistence): Promise<readonly LinkChange[]>;
+  disable(unit: string, persistence: Persistence): Promise<readonly LinkChange[]>;
+  mask(unit: string, persistence: Persistence): Promise<readonly LinkChange[]>;
+  unmask(unit: string, persistence: Persistence): Promise<readonly LinkChange[]>;
+  /** Lists all installed unit files, sorted by name. */
+  list(): Promise<readonly { readonly name: string; readonly state: UnitFileState }[]>;
+  /** Returns undefined if the unit has no file. */
+  stateOf(unit: string): Promise<UnitFileState | undefined>;
+  /** Returns the main file, then the drop-ins in the order in which they apply. Empty if the unit has no file. */
+  textsOf(unit: string): Promise<readonly { readonly path: string; readonly text: string }[]>;
+}
+
+const maskTarget = '/dev/null';
+
+export function openUnitFiles(root: string): UnitFiles {
+  const withNameCheck =
+    <T>(operation: (unit: string, persistence: Persistence) => T) =>
+    (unit: string, persistence: Persistence): Promise<T> =>
+      new Promise((resolve) => {
+        checkUnitName(unit);
+        resolve(operation(unit, persistence));
+      });
+  return {
+    enable: withNameCheck((unit, persistence) => enable(root, unit, persistence)),
+    disable: withNameCheck((unit, persistence) => {
+      requireFile(root, unit);
+      return disableUnit(root, unit, persistence).map((link) => ({ link }));
+    }),
+    mask: withNameCheck((unit, persistence) => mask(root, unit, persistence)),
+    unmask: withNameCheck((unit, persistence) => unmask(root, unit, persistence)),
+    stateOf: (unit) => withNameCheck(() => readFileState(root, unit))(unit, { runtime: false }),
+    textsOf: (unit) => withNameCheck(() => readUnitTexts(root, unit))(unit, { runtime: false }),
+    list: () =>
+      Promise.resolve(
+        installedUnits(root).map((name) => ({ name, state: readFileState(root, name) ?? 'bad' })),
+      ),
+  };
+}
+
+function enable(root: string, unit: string, persistence: Persistence): readonly LinkChange[] {
+  requireFile(root, unit);
+  const result = enableUnit(root, unit, persistence);
+  if (result.kind === 'enabled') return result.made;
+  throw new UnitError(
+    'E_UNIT_FILE',
+    `Unit file ${findUnitFiles(root, unit)[0] ?? unit} is masked.`,
+  );
+}
+
+function requireFile(root: string, unit: string): void {
+  if (findUnitFiles(root, unit).length > 0) return;
+  throw new UnitError('E_UNIT_FILE', `Unit file ${unit} does not exist.`);
+}
+
+function mask(root: string, unit: string, persistence: Persistence): readonly LinkChange[] {
+  const link = `${linkDir(persistence)}/${unit}`;
+  const hostPath = resolveInRoot(root, link, { followLast: false });
+  if (pathExists(hostPath) && readLinkTarget(hostPath) !== maskTarget) {
+    throw new UnitError('E_UNIT_FILE', `File ${link} already exists.`);
+  }
+  return makeLink(root, link, maskTarget) ? [{ link, target: maskTarget }] : [];
+}
+
+function unmask(root: string, unit: string, persistence: Persistence): readonly LinkChange[] {
+  const link = `${linkDir(persistence)}/${unit}`;
+  const hostPath = resolveInRoot(root, link, { followLast: false });
+  if (readLinkTarget(hostPath) !== maskTarget) return [];
+  rmSync(hostPath);
+  return [{ link }];
+}
+
+/** Implements `UnitFiles.stateOf`. (systemctl(1), is-enabled) */
+function readFileState(root: string, unit: string): UnitFileState | undefined {
+  const [path] = findUnitFiles(root, unit);
+  if (path === undefined) return undefined;
+  const isTransient = path.startsWith('/run/');
+  if (readLinkTarget(resolveInRoot(root, path, { followLast: false })) === maskTarget) {
+    return isTransient ? 'masked-runtime' : 'masked';
+  }
+  for (const runtime of [false, true]) {
+    const directLink = `${linkDir({ runtime })}/${unit}`;
+    const links = findLinksTo(root, unit, { runtime });
+    if (links.some((link) => link !== directLink)) return runtime ? 'enabled-runtime' : 'enabled';
+    if (links.length > 0) return runtime ? 'linked-runtime' : 'linked';
+  }
+  return unlinkedState(root, unit);
+}
+
+function unlinkedState(root: string, name: string): UnitFileState {
+  let unit: Unit;
+  try {
+    const loaded = loadUnit(root, name);
+    if (loaded.kind !== 'loaded') return loaded.kind === 'masked' ? 'masked' : 'bad';
+    ({ unit } = loaded);
+  } catch {
+    return 'bad';
+  }
+  const hasInstallOption = (option: string): boolean => unit.names('Install', option).length > 0;
+  if (['WantedBy', 'RequiredBy', 'Alias'].some(hasInstallOption)) return 'disabled';
+  return hasInstallOption('Also') ? 'indirect' : 'static';
+}
+
+function readUnitTexts(
+  root: string,
+  unit: string,
+): readonly { readonly path: string; readonly text: string }[] {
+  return findUnitFiles(root, unit).map((path) => {
+    const hostPath = resolveInRoot(root, path);
+    return {
+      path,
+      text: pathExists(hostPath) && lstatSync(hostPath).isFile() ? readText(hostPath, path) : '',
+    };
+  });
+}
+
+function installedUnits(root: string): readonly string[] {
+  const names = new Set<string>();
+  for (const path of searchPath) {
+    const dir = resolveInRoot(root, path);
+    if (!pathExists(dir) || !lstatSync(dir).isDirectory()) continue;
+    for (const entry of readdirSync(dir, { withFileTypes: true })) {
+      if (!entry.isDirectory() && isUnitName(entry.name)) names.add(entry.name);
+    }
+  }
+  return [...names].sort();
+}
