@@ -9,7 +9,7 @@ import { checkUserData } from '../../src/check/check.js';
 import { sarifReport } from '../../src/check/sarif.js';
 
 const requireJson = createRequire(import.meta.url);
-const corpusDir = join(import.meta.dirname, 'corpus');
+const corpusDir = join(import.meta.dirname, '../corpus');
 const files = readdirSync(corpusDir)
   .filter((name) => name.endsWith('.yaml'))
   .map((file) => ({ file, check: checkUserData(readFileSync(join(corpusDir, file), 'utf8')) }));

@@ -8,7 +8,7 @@ import { readLibraryTree } from '../../src/read/library-tree.js';
 import { readFastTree } from '../../src/read/fast-tree.js';
 
 const examplesDir = join(import.meta.dirname, '../../../../examples');
-const files = [join(import.meta.dirname, 'corpus'), examplesDir].flatMap((dir) =>
+const files = [join(import.meta.dirname, '../corpus'), examplesDir].flatMap((dir) =>
   readdirSync(dir, { recursive: true, encoding: 'utf8' })
     .filter((name) => name.endsWith('.yaml'))
     .map((name) => join(dir, name)),
