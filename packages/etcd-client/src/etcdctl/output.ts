@@ -1,8 +1,6 @@
 // The output formats of the v2 etcdctl: simple, extended and json.
 import type { EtcdNode, KeyResponse } from '../responses.js';
 
-export type OutputFormat = 'simple' | 'extended' | 'json';
-
 /** Returns the complete output, including the final newline. It is empty for commands that print nothing. */
 export function renderResponse(
   format: string,
