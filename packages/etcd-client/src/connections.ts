@@ -139,7 +139,7 @@ export class Connections implements Exchange {
     this.#onRequest?.(endpoint, request);
     const isRead = request.method === 'GET' || request.method === 'HEAD';
     if (!isRead && this.#wasIdle(endpoint)) await detectClosedConnections();
-    const firstAttempt = await this.#open(endpoint, request, 'kept');
+    const firstAttempt = await this.#open(endpoint, request, 'pooled');
     const shouldRetry =
       !firstAttempt.ok && firstAttempt.stale && isRead && request.signal?.aborted !== true;
     const opened = shouldRetry ? await this.#open(endpoint, request, 'new') : firstAttempt;
@@ -161,10 +161,14 @@ export class Connections implements Exchange {
   /** Sends a request and returns the response as a stream. Never rejects. */
   async open(endpoint: string, request: HttpRequest): Promise<OpenResult> {
     this.#onRequest?.(endpoint, request);
-    return this.#open(endpoint, request, 'kept');
+    return this.#open(endpoint, request, 'pooled');
   }
 
-  #open(endpoint: string, request: HttpRequest, connection: 'kept' | 'new'): Promise<OpenAttempt> {
+  #open(
+    endpoint: string,
+    request: HttpRequest,
+    connection: 'pooled' | 'new',
+  ): Promise<OpenAttempt> {
     return new Promise((resolve) => {
       const { signal, timeoutMs } = request;
       const fail = (kind: HttpFailure['kind'], error: unknown, stale = false): void => {
@@ -239,7 +243,7 @@ export class Connections implements Exchange {
     return lastWriteAt !== undefined && now - lastWriteAt > idleThresholdMs;
   }
 
-  #request(endpoint: string, request: HttpRequest, connection: 'kept' | 'new'): ClientRequest {
+  #request(endpoint: string, request: HttpRequest, connection: 'pooled' | 'new'): ClientRequest {
     const url = new URL(endpoint);
     if (url.protocol !== 'http:' && url.protocol !== 'https:') {
       throw new Error('its URL must start with http:// or https://');
@@ -260,7 +264,7 @@ export class Connections implements Exchange {
       method: request.method,
       path: request.path,
       headers,
-      agent: connection === 'kept' ? pooledAgent : false,
+      agent: connection === 'pooled' ? pooledAgent : false,
     };
     if (!secure) return httpRequest(options);
     const secureContext = this.#secureContext?.();

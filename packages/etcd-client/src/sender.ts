@@ -63,7 +63,7 @@ export type Attempt = {
  */
 type EndpointFailure = {
   readonly cause: unknown;
-  readonly kind: HttpFailure['kind'] | 'refused' | 'unserved';
+  readonly kind: HttpFailure['kind'] | 'rejected' | 'unsupported';
   readonly response?: EndpointResponse;
   readonly lacksApi?: boolean;
 };
@@ -124,14 +124,14 @@ export class EtcdSender {
       // unknown outcome, which is less useful to the caller than a definite rejection.
       const neededMs = options.idempotent ? 0 : this.clock.now() - roundStartedAt;
       const isRetryFutile = [...failures.values()].every(
-        ({ kind }) => kind === 'unusable' || kind === 'unserved',
+        ({ kind }) => kind === 'unusable' || kind === 'unsupported',
       );
       if (isRetryFutile || round >= this.#rounds || remainingMs <= neededMs) break;
       await this.clock.sleep(pauseMs, { signal: request.signal }).catch(() => undefined);
       request.signal?.throwIfAborted();
     }
     const lastRejection = [...failures.values()].findLast(({ response }) => response !== undefined);
-    const shouldReturnRejection = options.idempotent || lastRejection?.kind === 'unserved';
+    const shouldReturnRejection = options.idempotent || lastRejection?.kind === 'unsupported';
     if (lastRejection?.response !== undefined && shouldReturnRejection)
       return lastRejection.response;
     const attempts: Attempt[] = [...failures].map(([endpoint, { cause, lacksApi }]) => ({
@@ -189,7 +189,11 @@ export class EtcdSender {
           return response;
         }
         const cause = `${response.status}: ${response.body.trim().slice(0, 200)}`;
-        failures.set(endpoint, { kind: isUnsupported ? 'unserved' : 'refused', cause, response });
+        failures.set(endpoint, {
+          kind: isUnsupported ? 'unsupported' : 'rejected',
+          cause,
+          response,
+        });
         this.endpoints.failed(endpoint);
         continue;
       }

@@ -201,7 +201,7 @@ export class BothAccounts implements Disposable {
    */
   async #read<T>(
     query: (api: Accounts) => Promise<readonly T[]>,
-  ): Promise<readonly [own: readonly T[], other: readonly T[]]> {
+  ): Promise<readonly [primary: readonly T[], other: readonly T[]]> {
     try {
       return [await query(this.#primary), (await this.#readOther(query)) ?? []];
     } catch (error) {

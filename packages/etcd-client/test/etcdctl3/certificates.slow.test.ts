@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { issueCertificates, systemClock } from '@corral/kit';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { runOursV3 as ours, longTimeouts } from '../support/etcdctl.js';
+import { runOursV3, longTimeouts } from '../support/etcdctl.js';
 import type { RunResult } from '../support/etcdctl.js';
 import { areInstalled, ourEtcd, realEtcd, startServer } from '../support/servers.js';
 import type { RunningServer } from '../support/servers.js';
@@ -38,11 +38,14 @@ describe.each(areInstalled(realEtcd) ? [ourEtcd, realEtcd] : [ourEtcd])(
   (program) => {
     let member: RunningServer;
     const asAnn = (...args: readonly string[]): Promise<RunResult> =>
-      ours([...tlsFlags, ...args], { endpoints: member.secureUrl, environment: longTimeouts });
+      runOursV3([...tlsFlags, ...args], { endpoints: member.secureUrl, environment: longTimeouts });
     beforeAll(async () => {
       member = await startServer(program, files);
       for (const line of ['user add root:root', 'user add ann:1', 'auth enable']) {
-        await ours(line.split(' '), { endpoints: member.clientUrl, environment: longTimeouts });
+        await runOursV3(line.split(' '), {
+          endpoints: member.clientUrl,
+          environment: longTimeouts,
+        });
       }
     });
     afterAll(() => member.stop());

@@ -8,7 +8,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { RunResult } from '../support/etcdctl.js';
-import { runOursV3 as ours, runRealV3 as real } from '../support/etcdctl.js';
+import { runOursV3, runRealV3 } from '../support/etcdctl.js';
 import { readGoldens, writeGoldens } from '../support/golden-file.js';
 import type { Golden } from '../support/golden-file.js';
 import { areInstalled, ourEtcd, realEtcd, realEtcdctl, startServer } from '../support/servers.js';
@@ -65,7 +65,11 @@ function maskVolatile(
 class Session {
   #lease = '0';
 
-  async run(run: typeof ours, line: string, server: RunningServer | undefined): Promise<RunResult> {
+  async run(
+    run: typeof runOursV3,
+    line: string,
+    server: RunningServer | undefined,
+  ): Promise<RunResult> {
     const [command = '', input] = line.split(' <');
     const args = (command.match(/"[^"]*"|\S+/g) ?? []).map((arg) =>
       (arg === 'EMPTY' ? '' : arg)
@@ -106,7 +110,7 @@ describe.each(readdirSync(goldenDir))('%s', (file) => {
         const worksOnEtcd34 =
           !skippedOnEtcd34.has(line) && golden.ours?.reason !== needsEtcd36Reason;
         if (!isUpdating && program === realEtcd && !worksOnEtcd34) return;
-        const result = await session.run(isUpdating ? real : ours, line, server);
+        const result = await session.run(isUpdating ? runRealV3 : runOursV3, line, server);
 
         if (isUpdating) newRecordings.push({ ...golden, recorded: result });
         else expect(result).toEqual(golden.ours?.result ?? golden.recorded);

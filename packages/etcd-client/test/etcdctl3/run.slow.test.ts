@@ -8,7 +8,7 @@ import { evaluatePerf } from '../../src/etcdctl3/commands/check-perf.js';
 import type { Io } from '../../src/command-line/io.js';
 import { runEtcdctl3 } from '../../src/etcdctl3/run.js';
 import type { RunResult } from '../support/etcdctl.js';
-import { runOursV3 as ours } from '../support/etcdctl.js';
+import { runOursV3 } from '../support/etcdctl.js';
 import { waitUntil } from '../support/clients.js';
 import { fakeMember, sendJson } from '../support/fakes.js';
 import { ourEtcd, startServer } from '../support/servers.js';
@@ -23,7 +23,7 @@ afterAll(async () => {
 });
 
 const etcdctl = (...args: readonly string[]): Promise<RunResult> =>
-  ours(args, { endpoints: server.clientUrl });
+  runOursV3(args, { endpoints: server.clientUrl });
 
 type RunningCommand = {
   readonly output: () => string;
@@ -151,7 +151,7 @@ describe('watch', () => {
       'ETCDCTL_WATCH_KEY is empty but got ETCDCTL_WATCH_RANGE_END="b"',
     ],
   ])('rejects %s with environment %o', async (args, environment, reason) => {
-    const result = await ours(args, { endpoints: server.clientUrl, environment });
+    const result = await runOursV3(args, { endpoints: server.clientUrl, environment });
 
     expect(result).toEqual({ stdout: '', stderr: `Error: ${reason}\n`, code: 128 });
   });
@@ -258,7 +258,7 @@ describe('snapshot', () => {
       if (path === '/v3/maintenance/snapshot') response.writeHead(200).flushHeaders();
     });
     const path = join(dir, 'cut.db');
-    const saved = await ours(['snapshot', 'save', path], { endpoints: url });
+    const saved = await runOursV3(['snapshot', 'save', path], { endpoints: url });
 
     expect(saved.code).toBe(5);
     expect(saved.stderr).toContain('stopped responding');
@@ -267,7 +267,7 @@ describe('snapshot', () => {
 
   it('rejects saving from several endpoints, and the status of a missing file', async () => {
     const twoEndpoints = `${server.clientUrl},${server.clientUrl}`;
-    const multiEndpointSave = await ours(['snapshot', 'save', join(dir, 'x')], {
+    const multiEndpointSave = await runOursV3(['snapshot', 'save', join(dir, 'x')], {
       endpoints: twoEndpoints,
     });
 
@@ -292,7 +292,7 @@ it('copies existing keys and later changes with make-mirror', async () => {
   // Deleting these keys at once yields more changes than fit into one transaction.
   for (const half of ['x', 'y']) {
     const puts = Array.from({ length: 65 }, (_, i) => `put from/a/${half}${i} 1\n`).join('');
-    await ours(['txn'], { endpoints: server.clientUrl, input: `\n${puts}\n\n` });
+    await runOursV3(['txn'], { endpoints: server.clientUrl, input: `\n${puts}\n\n` });
   }
   await etcdctl('put', 'from/b', '2');
   await etcdctl('del', '--prefix', 'from/a');
@@ -306,7 +306,7 @@ it('prints the encoded message with -w protobuf', async () => {
   await etcdctl('put', 'p', '1');
   const output: Buffer[] = [];
   const stdout: Io['stdout'] = (bytes) => void output.push(Buffer.from(bytes as string));
-  await ours(['get', 'p', '-w', 'protobuf'], { endpoints: server.clientUrl, stdout });
+  await runOursV3(['get', 'p', '-w', 'protobuf'], { endpoints: server.clientUrl, stdout });
 
   expect(rpcs.range.response.decode(Buffer.concat(output))).toMatchObject({
     kvs: [{ key: 'p', value: '1' }],
@@ -321,7 +321,7 @@ it('reports that a cluster does not serve the v3 API', async () => {
   });
   const { host, port } = new URL(v2OnlyMember.url);
   const endpoints = `${host},localhost:${port}`;
-  const result = await ours(['put', 'a', '1'], { endpoints });
+  const result = await runOursV3(['put', 'a', '1'], { endpoints });
 
   expect(result.code).toBe(1);
   expect(result.stderr).toMatch(

@@ -1,6 +1,6 @@
 // Tests input typed at a terminal: passwords, values, transactions and watches.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { runOurs as ours2, runOursV3, longTimeouts } from '../support/etcdctl.js';
+import { runOurs, runOursV3, longTimeouts } from '../support/etcdctl.js';
 import { ourEtcd, startServer } from '../support/servers.js';
 import type { RunningServer } from '../support/servers.js';
 import { runInTerminal, hasTerminals } from '../support/terminal.js';
@@ -154,7 +154,7 @@ describe.runIf(hasTerminals())('etcdctl in a terminal', () => {
 
     expect(added).toEqual({ output: 'New password: \nUser w created\n', code: 0 });
     expect(
-      (await ours2(['--total-timeout=60s', '--username=root:r', 'user', 'list'], options)).stdout,
+      (await runOurs(['--total-timeout=60s', '--username=root:r', 'user', 'list'], options)).stdout,
     ).toContain('w\n');
   });
 });

@@ -23,7 +23,7 @@ export type TerminalResult = { readonly output: string; readonly code: number };
  */
 export async function runInTerminal(
   args: readonly string[],
-  dialog: readonly (readonly [shown: string, typed: string])[],
+  dialog: readonly (readonly [prompt: string, input: string])[],
   environment: Readonly<Record<string, string>>,
 ): Promise<TerminalResult> {
   // The trap lets the surrounding shell survive Ctrl-C.

@@ -11,7 +11,7 @@ import type { Context } from '../cli/context.js';
 export function runSsh(
   { flags, environment, stderr, runProgram }: Context,
   host: string,
-  ...sshArgs: readonly [words: readonly string[], options?: readonly string[]]
+  ...sshArgs: readonly [remoteArgs: readonly string[], options?: readonly string[]]
 ): Promise<number> {
   const dial = environment[dialVariable];
   const sharesMachine = host === parseNodeAddress(dial) || createDialMap(dial)(host) !== host;
