@@ -21,7 +21,7 @@ const isUpdating = process.env['UPDATE_GOLDENS'] === '1';
 const skippedOnEtcd34 = new Set(['endpoint hashkv -w json', 'endpoint hashkv --rev 99']);
 
 /** The reason that marks golden results with fields that etcd 3.4 does not provide. */
-const needsEtcd36Reason = 'etcdctl 3.6 tells more';
+const needsEtcd36Reason = 'etcdctl 3.6 prints more fields';
 
 /** Masks the output that varies between servers and between runs. */
 function maskVolatile(

@@ -11,7 +11,7 @@ export type KernelDevice = Device & {
 export type KernelState = {
   /** All vxlan devices, including those of other programs. */
   readonly devices: readonly KernelDevice[];
-  /** flanneld's routes and the entries on its devices, in the format of `Wiring`. */
+  /** flanneld's routes and the entries on its devices, in the format of `DesiredState`. */
   readonly entries: readonly string[];
 };
 

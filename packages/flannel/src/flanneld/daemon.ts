@@ -37,7 +37,7 @@ export type FlanneldOptions = {
   /** Called with the reason why flanneld cannot start yet. */
   readonly onWait?: (reason: string) => void;
   /**
-   * After this long without a usable configuration, `onLate` is called so that dependent services
+   * After this long without a usable configuration, `onConfigTimeout` is called so that dependent services
    * can start without a subnet. If undefined, they keep waiting.
    */
   readonly configTimeoutSeconds?: number | undefined;
