@@ -115,7 +115,7 @@ export const dataFolder: readonly Mutant[] = [
     ],
     judge: 'tests',
     tests: 'kv-raft/test/member/etcd-server.test.ts',
-    violates: /hold the state of their index/,
+    violates: /contain the state at their index/,
   },
   {
     name: 'two-in-one-folder',

@@ -83,7 +83,7 @@ export const reads: readonly Mutant[] = [
     to: 'else reads.confirm(round, this.#options.core.commit);',
     judge: 'tests',
     tests: 'kv-raft/test/member/etcd-server.test.ts',
-    violates: /sees, through a follower, what was acknowledged/,
+    violates: /on a follower sees every write that was acknowledged/,
   },
   {
     name: 'reused-rounds',
@@ -95,7 +95,7 @@ export const reads: readonly Mutant[] = [
     to: 'let round = 0;',
     judge: 'tests',
     tests: 'kv-raft/test/member/etcd-server.test.ts',
-    violates: /to a former life of the member/,
+    violates: /meant for the member's previous process/,
   },
   {
     name: 'lease-by-clock',
@@ -116,6 +116,6 @@ export const reads: readonly Mutant[] = [
     to: 'clock.every(tickMs, () => this.#onTick());',
     judge: 'tests',
     tests: 'kv-raft/test/member/raft/raft-host.test.ts',
-    violates: /read before an overdue timer acts/,
+    violates: /handles pending input before overdue ticks/,
   },
 ];

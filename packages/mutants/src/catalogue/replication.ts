@@ -173,7 +173,7 @@ export const replication: readonly Mutant[] = [
     to: 'of committed) {',
     judge: 'tests',
     tests: 'kv-raft/test/member/etcd-server.test.ts',
-    violates: /repeat nothing/,
+    violates: /neither skip nor repeat entries/,
   },
   {
     name: 'late-save',

@@ -41,7 +41,7 @@ export const requests: readonly Mutant[] = [
     to: '',
     judge: 'tests',
     tests: 'kv-raft/test/member/requests/proposals.test.ts',
-    violates: /but for what a snapshot may have covered/,
+    violates: /unless a snapshot may include them/,
   },
   {
     name: 'timeout-is-refusal',
@@ -53,7 +53,7 @@ export const requests: readonly Mutant[] = [
     to: "return 'E_RAFT_NO_LEADER';",
     judge: 'tests',
     tests: 'kv-raft/test/member/requests/failover.test.ts',
-    violates: /ends as E_RAFT_TIMEOUT_CONNECTION_LOST/,
+    violates: /fails with E_RAFT_TIMEOUT_CONNECTION_LOST/,
   },
   {
     name: 'unbounded-proposals',
