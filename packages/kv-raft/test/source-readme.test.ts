@@ -26,9 +26,9 @@ function declares(source: string, name: string): boolean {
 }
 
 it('does not mistake a call for a declaration', () => {
-  const source = 'class Host {\n  turn(): void {\n    flush();\n  }\n}\n';
+  const source = 'class Host {\n  run(): void {\n    flush();\n  }\n}\n';
 
-  expect([declares(source, 'Host.turn'), declares(source, 'Host.flush')]).toEqual([true, false]);
+  expect([declares(source, 'Host.run'), declares(source, 'Host.flush')]).toEqual([true, false]);
 });
 
 it('finds each function of the README in the file listed next to it', () => {

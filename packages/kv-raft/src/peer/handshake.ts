@@ -24,10 +24,10 @@ export type DialResult =
       readonly abandonedDial: number | undefined;
     }
   /** The peer's entry level is too low for this cluster. */
-  | { readonly kind: 'behind' }
-  | { readonly kind: 'refused-by-peer'; readonly response: HelloResponse & { readonly ok: false } }
+  | { readonly kind: 'outdated' }
+  | { readonly kind: 'rejected'; readonly response: HelloResponse & { readonly ok: false } }
   /** The connection was refused: the process has exited or has not started yet. */
-  | { readonly kind: 'nobody' }
+  | { readonly kind: 'connection-refused' }
   /**
    * The peer closed the connection, did not respond or was unreachable. None of these proves
    * anything about its process.
@@ -88,7 +88,9 @@ export function dialPeer(options: {
       const isRefused = systemErrorCode(error) === 'ECONNREFUSED';
       const isReset = systemErrorCode(error) === 'ECONNRESET';
       settle(
-        isRefused ? { kind: 'nobody' } : { ...dialFailure(error.message), closedByPeer: isReset },
+        isRefused
+          ? { kind: 'connection-refused' }
+          : { ...dialFailure(error.message), closedByPeer: isReset },
       );
     });
     socket.on('close', () =>
@@ -135,13 +137,13 @@ function readHelloResponse(
       }
       const response = decodeHelloResponse(payload);
       if (!response.ok) {
-        settle({ kind: 'refused-by-peer', response });
+        settle({ kind: 'rejected', response });
         return;
       }
       const { wallTime } = response;
       const level = decodeLevel(response);
       if (level < levelMin) {
-        settle({ kind: 'behind' });
+        settle({ kind: 'outdated' });
         return;
       }
       const clockDifferenceMs = typeof wallTime === 'number' ? measureClockDifference(wallTime) : 0;

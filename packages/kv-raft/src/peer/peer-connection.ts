@@ -234,13 +234,13 @@ export class PeerConnection {
           this.#adopt(result.socket, result.rest, result.level);
           return;
         }
-        if (result.kind === 'behind') {
+        if (result.kind === 'outdated') {
           this.#onOutdatedPeer();
           return;
         }
         this.#nextUrlIndex += 1;
         this.#failures += 1;
-        const hasExited = result.kind === 'nobody' && this.#closedByPeer;
+        const hasExited = result.kind === 'connection-refused' && this.#closedByPeer;
         // An exiting process may still accept connections briefly, so a closed dial proves nothing
         // either way.
         const mayBeExiting = this.#closedByPeer && result.kind === 'failed' && result.closedByPeer;
@@ -248,12 +248,12 @@ export class PeerConnection {
         if (hasExited) this.#options.onDown('refused');
         // The silent peer's process has exited or has been replaced.
         const isPeerGone =
-          result.kind === 'nobody' || (result.kind === 'failed' && result.closedByPeer);
+          result.kind === 'connection-refused' || (result.kind === 'failed' && result.closedByPeer);
         if (this.#wentSilent && isPeerGone) {
           this.#wentSilent = false;
           this.#options.onDown('lost');
         }
-        if (result.kind === 'refused-by-peer') this.#onRejection(result.response);
+        if (result.kind === 'rejected') this.#onRejection(result.response);
         if (result.kind === 'failed') this.#onFailure(url, result.reason);
         // If the peer was exiting, its listener is closed by now, so an immediate dial will tell.
         if (mayBeExiting && !this.#hasRedialedImmediately) {

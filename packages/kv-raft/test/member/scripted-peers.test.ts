@@ -11,9 +11,9 @@ import { MemberHarness, bootstrapEntries } from '../support/member-harness.js';
 import { startCluster, setCommand, runEventLoop } from '../support/test-cluster.js';
 
 /** Runs the event loop, then returns the promise's value, or 'pending' if it has not resolved. */
-async function peek<T>(promise: Promise<T>): Promise<T | 'open'> {
+async function peek<T>(promise: Promise<T>): Promise<T | 'pending'> {
   await runEventLoop();
-  return Promise.race([promise, Promise.resolve('open' as const)]);
+  return Promise.race([promise, Promise.resolve('pending' as const)]);
 }
 
 const appendAck = { kind: 'appendReply', accepted: true, hintIndex: 0, hintTerm: 0 } as const;
@@ -93,7 +93,7 @@ describe('a client request', () => {
         return entries.filter(({ data }) => isTestWrite(data)).map(({ index }) => index);
       });
       expect(new Set(submissions).size).toBe(1);
-      expect(await peek(pending)).toBe('open');
+      expect(await peek(pending)).toBe('pending');
     },
   );
 
@@ -104,7 +104,7 @@ describe('a client request', () => {
     await member.receiveEntries([setEntry(4, 'other', 'x', { sequence: 1 })], 4);
 
     expect(member.server.backend.raft.appliedIndex).toBe(4);
-    expect(await peek(pending)).toBe('open');
+    expect(await peek(pending)).toBe('pending');
   });
 
   it('fails when a peer reports that this member was removed', async () => {
@@ -200,7 +200,7 @@ describe('leadership', () => {
     const whileLeaderless = await peek(pending);
     await member.becomeFollower(9);
 
-    expect([leaderId, whileLeaderless]).toEqual([undefined, 'open']);
+    expect([leaderId, whileLeaderless]).toEqual([undefined, 'pending']);
     expect(await peek(pending)).toEqual({ ok: false, failure: 'E_RAFT_LEADER_CHANGED' });
   });
 
@@ -228,7 +228,7 @@ describe('leadership', () => {
     await member.receive({ ...appendAck, term: 6, index: 4 });
 
     expect(beforeApply).toMatchObject({ ok: false, failure: 'E_V3_MEMBERS' });
-    expect(await writeV3()).toBe('open');
+    expect(await writeV3()).toBe('pending');
   });
 
   it('rejects v3 commands while a v2-only peer is connected', async () => {
@@ -244,7 +244,7 @@ describe('leadership', () => {
       ok: false,
       message: expect.stringContaining('b2') as string,
     });
-    expect(await writeV3()).toBe('open');
+    expect(await writeV3()).toBe('pending');
   });
 
   it('rejects v3 commands if the leader itself supports only v2', async () => {
@@ -423,7 +423,7 @@ describe('a snapshot from the leader', () => {
     await installLeaderSnapshot(member);
 
     expect([before, await peek(pending)]).toEqual([
-      'open',
+      'pending',
       { ok: false, refusal: { kind: 'removed' } },
     ]);
   });
@@ -469,5 +469,5 @@ it('close() waits for a snapshot that is being written', async () => {
   const whileWriting = await peek(closed);
   resume();
 
-  expect([whileWriting, await peek(closed)]).toEqual(['open', 'closed']);
+  expect([whileWriting, await peek(closed)]).toEqual(['pending', 'closed']);
 });

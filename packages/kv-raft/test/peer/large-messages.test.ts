@@ -15,7 +15,7 @@ it('reports a large message before it has arrived completely', async () => {
 
   raw.socket.write(frame(frameType.append, Buffer.alloc(100_000)).subarray(0, 50_000));
 
-  await a.events.until('part from b');
+  await a.events.until('chunk from b');
 });
 
 it('keeps the leader when only chunks of large messages arrive, in both directions', async () => {

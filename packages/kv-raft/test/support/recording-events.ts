@@ -19,7 +19,7 @@ export class RecordingEvents implements TransportEvents {
   }
 
   onPart(from: NodeId): void {
-    this.lines.push(`part from ${from}`);
+    this.lines.push(`chunk from ${from}`);
   }
 
   onSnapshot(from: NodeId, message: Message & { readonly kind: 'snapshot' }): void {

@@ -38,7 +38,7 @@ class FakeState implements HostedState {
   continue(): void {
     if (!this.isBusy) return;
     this.#stepsLeft -= 1;
-    this.#lines.push('a part');
+    this.#lines.push('step');
     if (this.#stepsLeft === 0) this.appliedIndex += 1;
   }
 
@@ -79,18 +79,18 @@ export class ScriptedHost {
       wake: (token) => record(`wake ${token}`),
       step: ({ kind, from, term }) => {
         if (this.failure !== undefined) throw this.failure;
-        record(`${kind} of ${from} in ${term}`);
+        record(`${kind} from ${from} in term ${term}`);
       },
     };
     const listener: HostListener = {
       onTick: () => undefined,
-      beforeTurn: () => record('turn'),
+      beforeTurn: () => record('iteration'),
       onNewEntries: (entries) => entries.length > 0 && record(`new ${entries.length}`),
       onSoftState: ({ role }) => record(role),
       onRead: (id, index) => record(`read ${id} at ${index}`),
       onReadFailed: (id) => record(`read ${id} failed`),
       onApplied: () => record('applied'),
-      onRestored: () => record('all is new'),
+      onRestored: () => record('state replaced'),
       onFatal: (error) => record(`fatal: ${(error as Error).message}`),
     };
     this.host = new RaftHost({

@@ -8,7 +8,7 @@ import { clusterPrefix, keysPrefix } from '../common/backend.js';
 import { LongCommand } from './machine.js';
 import type { Machine } from './machine.js';
 import { Members } from './members.js';
-import { defaultWatchHistory as usualHistoryMax } from '../../config/limits.js';
+import { defaultWatchHistory } from '../../config/limits.js';
 import { decodeRequest, isValidRequest } from '../../disk/request-codec.js';
 
 /** Removing this many nodes takes a few milliseconds. */
@@ -36,7 +36,7 @@ export class V2Machine implements Machine {
    */
   constructor(
     onClusterData: () => void,
-    { defer = setImmediate, historyMax = usualHistoryMax }: V2MachineOptions = {},
+    { defer = setImmediate, historyMax = defaultWatchHistory }: V2MachineOptions = {},
   ) {
     this.store = new Store({ namespaces: [clusterPrefix, keysPrefix], historyMax });
     this.#defer = defer;

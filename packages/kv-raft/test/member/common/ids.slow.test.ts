@@ -6,12 +6,12 @@ import { hasEtcd, startEtcd } from '../../support/programs.js';
 
 describe.runIf(hasEtcd)('a real etcd', () => {
   it('computes the same IDs from the same flags', async () => {
-    await using etcd = await startEtcd(['--initial-cluster-token', 'a token of its own']);
+    await using etcd = await startEtcd(['--initial-cluster-token', 'custom token']);
 
     const response = await get(etcd.url, '/v2/members');
 
     const { members } = JSON.parse(response.body) as { members: { id: string }[] };
-    const id = memberId([etcd.peerUrl], 'a token of its own');
+    const id = memberId([etcd.peerUrl], 'custom token');
     expect(members.map((member) => member.id)).toEqual([id]);
     expect(response.headers['x-etcd-cluster-id']).toBe(clusterId([id]));
   });

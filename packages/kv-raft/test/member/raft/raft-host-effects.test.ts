@@ -35,7 +35,7 @@ describe('a RaftHost iteration', () => {
     });
 
     expect(firstPass).toEqual([
-      'turn',
+      'iteration',
       'new 2',
       'leader',
       'send heartbeat',
@@ -47,7 +47,7 @@ describe('a RaftHost iteration', () => {
       'saved 1',
       'send heartbeatReply',
     ]);
-    expect(await fixture.runUntilIdle()).toEqual([['turn']]);
+    expect(await fixture.runUntilIdle()).toEqual([['iteration']]);
   });
 
   it('starts the next write before it reports the previous one as saved', async () => {
@@ -64,7 +64,7 @@ describe('a RaftHost iteration', () => {
     const fixture = await startHost();
     for (let i = 0; i < 3; i += 1) fixture.host.schedule();
 
-    expect(await fixture.runUntilIdle()).toEqual([['turn']]);
+    expect(await fixture.runUntilIdle()).toEqual([['iteration']]);
   });
 
   it('is not scheduled by a message that produces no Ready', async () => {
@@ -76,9 +76,9 @@ describe('a RaftHost iteration', () => {
 
     expect(idlePasses).toEqual([]);
     expect((await fixture.runUntilIdle())[0]).toEqual([
-      'heartbeat of b2 in 3',
-      'heartbeat of b2 in 3',
-      'turn',
+      'heartbeat from b2 in term 3',
+      'heartbeat from b2 in term 3',
+      'iteration',
       'send heartbeatReply',
       'saved 1',
     ]);
@@ -117,9 +117,9 @@ describe('RaftHost timers', () => {
     }
 
     expect(beforeDeadline).toEqual([]);
-    expect(firstPass).toEqual(['tick', 'turn']);
+    expect(firstPass).toEqual(['tick', 'iteration']);
     expect(laterPasses.slice(0, -1).flat()).not.toContain('write 0, commit 5');
-    expect(laterPasses.at(-1)).toEqual(['tick', 'write 0, commit 5', 'turn']);
+    expect(laterPasses.at(-1)).toEqual(['tick', 'write 0, commit 5', 'iteration']);
   });
 
   it("wakes the core only for its latest wake request, with that request's token", async () => {
@@ -133,7 +133,7 @@ describe('RaftHost timers', () => {
     await fixture.clock.advance(1);
 
     expect(beforeDeadline).toEqual([]);
-    expect(await fixture.runPass()).toEqual(['wake 5', 'turn']);
+    expect(await fixture.runPass()).toEqual(['wake 5', 'iteration']);
   });
 
   it('treats chunks of a large message as one heartbeat per tick', async () => {
@@ -148,8 +148,8 @@ describe('RaftHost timers', () => {
     await fixture.runPass();
     fixture.host.onChunkReceived('b2');
 
-    expect(followerLines).toEqual(['heartbeat of b2 in 3']);
-    expect(await fixture.runPass()).toEqual(['heartbeatReply of b2 in 3']);
+    expect(followerLines).toEqual(['heartbeat from b2 in term 3']);
+    expect(await fixture.runPass()).toEqual(['heartbeatReply from b2 in term 3']);
   });
 });
 
@@ -169,10 +169,10 @@ describe('committed entries', () => {
 
     const firstPass = await fixture.runReady({ committed });
 
-    expect(firstPass).toEqual(['turn', 'saved 1', 'apply 1', 'apply 2']);
+    expect(firstPass).toEqual(['iteration', 'saved 1', 'apply 1', 'apply 2']);
     expect(await fixture.runUntilIdle()).toEqual([
-      ['turn', 'applied', 'apply 3', 'apply 4', 'apply 5'],
-      ['applied', 'apply 6', 'applied', 'turn'],
+      ['iteration', 'applied', 'apply 3', 'apply 4', 'apply 5'],
+      ['applied', 'apply 6', 'applied', 'iteration'],
     ]);
   });
 
@@ -185,18 +185,18 @@ describe('committed entries', () => {
     const secondPass = await fixture.runReady({ committed: textEntries(4, 'short') });
     const remainingPasses = await fixture.runUntilIdle();
 
-    expect(firstPass).toEqual(['turn', 'saved 1', 'apply 1']);
-    expect(secondPass).toEqual(['turn', 'saved 2', 'a part']);
+    expect(firstPass).toEqual(['iteration', 'saved 1', 'apply 1']);
+    expect(secondPass).toEqual(['iteration', 'saved 2', 'step']);
     expect(remainingPasses.flat()).toEqual([
-      'turn',
-      'a part',
+      'iteration',
+      'step',
       'applied',
       'apply 2',
       'apply 3',
       'applied',
       'apply 4',
       'applied',
-      'turn',
+      'iteration',
     ]);
   });
 
@@ -234,17 +234,17 @@ describe('a snapshot from the leader', () => {
     const wasStale = fixture.host.hasStaleMembership;
     const remainingPasses = await fixture.runUntilIdle();
 
-    expect(firstPass).toEqual(['turn', 'write 0, commit undefined', 'restore 50', 'saved 1']);
+    expect(firstPass).toEqual(['iteration', 'write 0, commit undefined', 'restore 50', 'saved 1']);
     expect(wasStale).toBe(true);
     expect(remainingPasses.flat()).toEqual([
-      'turn',
+      'iteration',
       'restored 50',
       'snapshot 50 has 11 bytes',
-      'all is new',
+      'state replaced',
       'apply 51',
       'applied',
       'applied',
-      'turn',
+      'iteration',
     ]);
     expect(fixture.host.hasStaleMembership).toBe(false);
   });
@@ -258,7 +258,7 @@ describe('a snapshot from the leader', () => {
     await fixture.runReady({ snapshot: meta(50), committed: textEntries(51, 'long') });
     const passes = await fixture.runUntilIdle();
 
-    const stepsPerPass = passes.map((lines) => lines.filter((line) => line === 'a part').length);
+    const stepsPerPass = passes.map((lines) => lines.filter((line) => line === 'step').length);
     expect(stepsPerPass.filter((count) => count > 0)).toEqual([1, 1]);
   });
 

@@ -110,7 +110,7 @@ describe('a write in etcd failover mode', () => {
     const laterWrite = cluster.write(newLeader, 'later');
     const outcomes = await cluster.waitFor(pending);
     // Later successful writes must not cause it to be discarded as a duplicate.
-    for (const member of followers) await cluster.waitFor(cluster.write(member, 'behind'));
+    for (const member of followers) await cluster.waitFor(cluster.write(member, 'afterward'));
     cluster.network.stall([]);
     await cluster.until('the writes', () =>
       followers.every(({ id }) => cluster.localValue(newLeader, `sent-${id}`) === 'x')

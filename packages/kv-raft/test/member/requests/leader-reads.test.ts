@@ -10,7 +10,7 @@ class Fixture {
     leader: 'me' as string | undefined,
     acceptsReads: true,
     requestRead: (id: number, from?: string) => {
-      this.lines.push(`core: ${id} of ${from ?? 'here'}`);
+      this.lines.push(`core: ${id} from ${from ?? 'self'}`);
       return this.core.acceptsReads
         ? ({ ok: true } as const)
         : ({ ok: false, reason: 'not-leader', leader: undefined } as const);
@@ -46,8 +46,8 @@ describe('LeaderReads on the leader', () => {
     for (const id of [1, 2]) reads.onCoreResult(id, undefined);
 
     expect(lines).toEqual([
-      'core: 1 of here',
-      'core: 2 of b2',
+      'core: 1 from self',
+      'core: 2 from b2',
       '70 confirmed at 12',
       responseLine(80, 13),
     ]);
@@ -72,7 +72,7 @@ describe('LeaderReads on the leader', () => {
     reads.onPeerRequest('b2', 80);
     for (const id of [1, 2]) reads.onCoreResult(id, undefined);
 
-    expect(lines.slice(1)).toEqual(['core: 2 of b2', responseLine(80)]);
+    expect(lines.slice(1)).toEqual(['core: 2 from b2', responseLine(80)]);
   });
 });
 

@@ -19,8 +19,8 @@ function createProposals({ pendingBytesMax = 1e6, resendMs = 2_000, emulatesEtcd
 }
 
 /** Returns the outcome, or 'pending' if there is none yet. */
-async function peek(pending: Promise<ProposalOutcome>): Promise<ProposalOutcome | 'open'> {
-  let outcome: ProposalOutcome | 'open' = 'open';
+async function peek(pending: Promise<ProposalOutcome>): Promise<ProposalOutcome | 'pending'> {
+  let outcome: ProposalOutcome | 'pending' = 'pending';
   void pending.then((value) => (outcome = value));
   await runEventLoop(2);
   return outcome;
@@ -122,7 +122,7 @@ describe('Proposals', () => {
 
     await clock.advance(6_999);
     proposals.expire(classifyAsTimeout);
-    expect(await peek(pending)).toBe('open');
+    expect(await peek(pending)).toBe('pending');
     await clock.advance(1);
     const timedOut: PendingProposal[] = [];
     proposals.expire((proposal) => {
@@ -180,7 +180,7 @@ describe('Proposals', () => {
 
     expect(await first).toEqual({ ok: true, answer: undefined });
     expect(rejected).toEqual({ ok: false, failure: 'E_RAFT_TOO_MANY_REQUESTS' });
-    expect(accepted).toBe('open');
+    expect(accepted).toBe('pending');
   });
 
   it.each([
@@ -198,7 +198,7 @@ describe('Proposals', () => {
 
     const next = await peek(proposals.add(setCommand('c')));
 
-    expect(next === 'open').toBe(excessBytes === 0);
+    expect(next === 'pending').toBe(excessBytes === 0);
   });
 
   it('records the duration of successes and the number of failures', async () => {
@@ -231,7 +231,7 @@ describe('Proposals', () => {
     proposals.rejectOverloaded(2);
 
     expect(await peek(fresh)).toEqual({ ok: false, failure: 'E_RAFT_TOO_MANY_REQUESTS' });
-    expect(await peek(resent)).toBe('open');
+    expect(await peek(resent)).toBe('pending');
   });
 
   it('fails proposals with E_RAFT_REMOVED on removal, unless a snapshot may include them', async () => {

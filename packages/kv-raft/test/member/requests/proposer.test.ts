@@ -20,9 +20,9 @@ const command = (sequence: number, value = 'x'): Buffer =>
 
 function formatMessage(to: string, message: HostMessage): string {
   if (message.kind === 'propose') return `${message.commands.length} to ${to}`;
-  if (message.kind === 'handOn') return `${message.commands.length} on to ${to}`;
+  if (message.kind === 'handOn') return `${message.commands.length} relayed to ${to}`;
   if (message.kind !== 'proposalRefused') return message.kind;
-  return `${to}: not ${message.requestIds.join()}, ${message.reason}`;
+  return `${to}: rejected ${message.requestIds.join()}, ${message.reason}`;
 }
 
 class Fixture {
@@ -42,10 +42,10 @@ class Fixture {
     rejectReason: undefined as Rejection['reason'] | undefined,
     leaving: '',
     isLeaving: (id: string) => id === this.core.leaving,
-    propose: (data: Uint8Array, requester = 'here'): AcceptedProposal | Rejection => {
+    propose: (data: Uint8Array, requester = 'self'): AcceptedProposal | Rejection => {
       const { rejectReason: reason } = this.core;
       if (reason !== undefined) return { ok: false, reason, leader: undefined };
-      this.lines.push(`${readRequestId(data).sequence} of ${requester}`);
+      this.lines.push(`${readRequestId(data).sequence} from ${requester}`);
       return { ok: true, index: (this.core.lastIndex += 1), term: 1 };
     },
   };
@@ -68,7 +68,7 @@ class Fixture {
       accepts: (data) => this.accepts(data),
       isSaving: () => this.isSaving,
       retryProposal: (sequence, isLocal) => {
-        this.lines.push(`${sequence} was refused ${isLocal ? 'here' : 'there'}`);
+        this.lines.push(`${sequence} rejected ${isLocal ? 'locally' : 'remotely'}`);
         return this.retries;
       },
     });
@@ -96,7 +96,7 @@ describe('Proposer', () => {
     });
     fixture.proposer.receive('b2', [command(7)]);
 
-    expect(fixture.flush()).toEqual(['b2: not 7, not-leader']);
+    expect(fixture.flush()).toEqual(['b2: rejected 7, not-leader']);
   });
 
   it('appends each command once, those of peers before local ones', () => {
@@ -104,7 +104,7 @@ describe('Proposer', () => {
     fixture.proposer.receive('b2', [command(7), command(8)]);
     fixture.submit();
 
-    expect(fixture.flush()).toEqual(['7 of b2', '8 of b2', '1 of here']);
+    expect(fixture.flush()).toEqual(['7 from b2', '8 from b2', '1 from self']);
     expect(fixture.flush()).toEqual([]);
   });
 
@@ -205,7 +205,7 @@ describe('batching while the leader saves an uncommitted entry', () => {
     change(fixture);
 
     expect(whileBatching).toEqual([]);
-    expect(fixture.flush()[0]).toBe('7 of b2');
+    expect(fixture.flush()[0]).toBe('7 from b2');
   });
 
   it('starts a new batch with the full size limit after a flush', () => {
@@ -233,7 +233,11 @@ describe('relaying by a non-leader in etcd mode', () => {
     const withoutLeader = fixture.flush();
     fixture.core.leader = 'c3';
 
-    expect([withoutLeader, fixture.flush(), fixture.flush()]).toEqual([[], ['2 on to c3'], []]);
+    expect([withoutLeader, fixture.flush(), fixture.flush()]).toEqual([
+      [],
+      ['2 relayed to c3'],
+      [],
+    ]);
   });
 
   it('appends held commands if the member becomes leader', () => {
@@ -242,7 +246,7 @@ describe('relaying by a non-leader in etcd mode', () => {
     fixture.flush();
     Object.assign(fixture.core, { role: 'leader', leader: 'me' });
 
-    expect(fixture.flush()).toEqual(['7 of b2']);
+    expect(fixture.flush()).toEqual(['7 from b2']);
   });
 
   it('waits for the next tick before relaying commands back to their sender', () => {
@@ -251,7 +255,7 @@ describe('relaying by a non-leader in etcd mode', () => {
     const beforeTick = fixture.flush();
     fixture.proposer.resume();
 
-    expect([beforeTick, fixture.flush()]).toEqual([[], ['1 on to b2']]);
+    expect([beforeTick, fixture.flush()]).toEqual([[], ['1 relayed to b2']]);
   });
 
   it('drops commands while the queue exceeds pendingBytesMax', () => {
@@ -261,9 +265,9 @@ describe('relaying by a non-leader in etcd mode', () => {
       fixture.proposer.receive('b2', commands);
     fixture.core.leader = 'c3';
 
-    expect(fixture.flush()).toEqual(['1 on to c3', '2 on to c3']);
+    expect(fixture.flush()).toEqual(['1 relayed to c3', '2 relayed to c3']);
     fixture.proposer.receive('b2', [oneByte]);
-    expect(fixture.flush()).toEqual(['1 on to c3']);
+    expect(fixture.flush()).toEqual(['1 relayed to c3']);
   });
 });
 
@@ -281,7 +285,7 @@ describe('a rejected command', () => {
     Object.assign(fixture.core, { role: 'follower', leader: 'b2', rejectReason: 'not-leader' });
     fixture.proposer.receive('b2', [command(7)]);
 
-    expect(fixture.flush()).toEqual(['b2: not 7, not-leader']);
+    expect(fixture.flush()).toEqual(['b2: rejected 7, not-leader']);
   });
 
   it('is reported to its sender, grouped by reason', () => {
@@ -292,8 +296,8 @@ describe('a rejected command', () => {
     fixture.proposer.receive('b2', [command(7), v3Command, command(9)]);
 
     expect(fixture.flush()).toEqual([
-      'b2: not 7,9, too-much-uncommitted',
-      `b2: not 8, ${v3Rejection}`,
+      'b2: rejected 7,9, too-much-uncommitted',
+      `b2: rejected 8, ${v3Rejection}`,
     ]);
   });
 
@@ -303,7 +307,7 @@ describe('a rejected command', () => {
     fixture.proposer.receive('b2', [command(7)]);
     fixture.proposer.receive('c3', [command(7)]);
 
-    expect(fixture.flush()).toEqual(['b2: not 7, not-a-voter', '7 of c3']);
+    expect(fixture.flush()).toEqual(['b2: rejected 7, not-a-voter', '7 from c3']);
   });
 
   it.each<readonly [string, string, string | undefined]>([
@@ -333,8 +337,10 @@ describe('a rejected command', () => {
       const next = fixture.flush();
       fixture.proposer.resume();
 
-      expect(rejected).toEqual(['1 was refused here']);
-      expect([next, fixture.flush()]).toEqual(retries ? [[], ['2 of here']] : [['2 of here'], []]);
+      expect(rejected).toEqual(['1 rejected locally']);
+      expect([next, fixture.flush()]).toEqual(
+        retries ? [[], ['2 from self']] : [['2 from self'], []],
+      );
     },
   );
 
@@ -342,6 +348,6 @@ describe('a rejected command', () => {
     const { proposer, lines } = new Fixture();
     proposer.onRejected([3, 4], 'not-leader');
 
-    expect(lines).toEqual(['3 was refused there', '4 was refused there']);
+    expect(lines).toEqual(['3 rejected remotely', '4 rejected remotely']);
   });
 });
