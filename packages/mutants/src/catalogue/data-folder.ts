@@ -55,7 +55,7 @@ export const dataFolder: readonly Mutant[] = [
     to: 'this.#committedSnapshots.add(snapshotName(meta));\n    await this.#purge();\n    await this.#options.wal.markSnapshot({ index: meta.index, term: meta.term });',
     judge: 'tests',
     tests: recovery,
-    violates: /only when the marker of the one that replaces them/,
+    violates: /only after the marker of its replacement is durable/,
   },
   {
     name: 'markers-lost-with-segment',
@@ -66,7 +66,7 @@ export const dataFolder: readonly Mutant[] = [
     to: '...[].map((marker) =>',
     judge: 'tests',
     tests: 'kv-raft/test/disk/log-segments.test.ts',
-    violates: /repeats vote and snapshots/,
+    violates: /repeats the vote and a/,
   },
   {
     name: 'lost-rename',
@@ -97,7 +97,7 @@ export const dataFolder: readonly Mutant[] = [
     to: 'await file.close();\n  await fs.rename(tempPath, join(walDir, segmentName(0, firstIndex)));',
     judge: 'tests',
     tests: crashPoints,
-    violates: /acknowledged is there/,
+    violates: /recovers all acknowledged writes and continues/,
   },
   {
     name: 'later-state-in-snapshot',
@@ -126,7 +126,7 @@ export const dataFolder: readonly Mutant[] = [
     to: '',
     judge: 'tests',
     tests: 'kv-raft/test/disk/dir-lock.test.ts',
-    violates: /keeps a second process out/,
+    violates: /rejects a second process/,
   },
   {
     name: 'two-containers',
@@ -137,7 +137,7 @@ export const dataFolder: readonly Mutant[] = [
     to: 'if (options.pid === 0) {',
     judge: 'tests',
     tests: 'kv-raft/test/disk/acquire-data-dir.test.ts',
-    violates: /sign is still touched/,
+    violates: /holder still sends heartbeats/,
   },
   {
     name: 'reused-pid',
@@ -159,7 +159,7 @@ export const dataFolder: readonly Mutant[] = [
     to: '',
     judge: 'tests',
     tests: recovery,
-    violates: /term that goes backwards/,
+    violates: /decreasing term/,
   },
   {
     name: 'newer-format',
@@ -181,6 +181,6 @@ export const dataFolder: readonly Mutant[] = [
     to: "clusterId: 'c1', memberId: 'a1'",
     judge: 'tests',
     tests: 'kv-raft/test/backup/backup.test.ts',
-    violates: /ids/,
+    violates: /IDs/,
   },
 ];

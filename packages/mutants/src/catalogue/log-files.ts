@@ -13,7 +13,7 @@ export const logFiles: readonly Mutant[] = [
     to: 'record === undefined',
     judge: 'tests',
     tests: recovery,
-    violates: /does not continue the chain|another life/,
+    violates: /breaks the checksum chain|different history/,
   },
   {
     name: 'no-checksum',
@@ -24,7 +24,7 @@ export const logFiles: readonly Mutant[] = [
     to: '',
     judge: 'tests',
     tests: recovery,
-    violates: /damage|torn/,
+    violates: /corrupt|torn/,
   },
   {
     name: 'foreign-segment',
@@ -46,7 +46,7 @@ export const logFiles: readonly Mutant[] = [
     to: 'if (record.type !== recordType.batch) return;\n  if (record.type === 0) {',
     judge: 'tests',
     tests: recovery,
-    violates: /type that this server does not know/,
+    violates: /last record of an unknown type/,
   },
   {
     name: 'small-segment',
@@ -57,7 +57,7 @@ export const logFiles: readonly Mutant[] = [
     to: 'created.writeAt(Buffer.alloc(bytes, 1), 0)',
     judge: 'tests',
     tests: 'kv-raft/test/disk/segment-pipeline.test.ts',
-    violates: /all zeros/,
+    violates: /zero bytes/,
   },
   {
     name: 'shared-sector',
@@ -82,7 +82,7 @@ export const logFiles: readonly Mutant[] = [
     to: 'if (laterOffset === -1) throw',
     judge: 'tests',
     tests: recovery,
-    violates: /damage/,
+    violates: /WAL corruption/,
   },
   {
     name: 'torn-is-damage',
@@ -123,7 +123,7 @@ export const logFiles: readonly Mutant[] = [
     ],
     judge: 'tests',
     tests: recovery,
-    violates: /segment that is missing|never a torn tail/,
+    violates: /missing segment|never treated as a torn tail/,
   },
   {
     name: 'no-own-disk',
@@ -162,7 +162,7 @@ export const logFiles: readonly Mutant[] = [
     to: 'await this.#file.writeAt(bytes, this.#offset).catch(() => this.#file.sync());',
     judge: 'tests',
     tests: 'kv-raft/test/disk/wal.test.ts',
-    violates: /first failing sync/,
+    violates: /first failed sync/,
   },
   {
     name: 'die-of-full-disk',
@@ -182,7 +182,7 @@ export const logFiles: readonly Mutant[] = [
     to: 'if (readRecord(bytes, offset)?.type === 0) {',
     judge: 'tests',
     tests: recovery,
-    violates: /another life|continue the chain/,
+    violates: /different history|breaks the checksum chain/,
   },
   {
     name: 'lost-disk',
