@@ -43,14 +43,14 @@ export function readOptions(
   environment: Readonly<Record<string, string | undefined>>,
   prefix: VariablePrefix,
 ):
-  | { readonly kind: 'read'; readonly options: Options; readonly rest: readonly string[] }
+  | { readonly kind: 'parsed'; readonly options: Options; readonly rest: readonly string[] }
   | { readonly kind: 'help' }
-  | { readonly kind: 'refused'; readonly problem: string } {
+  | { readonly kind: 'invalid'; readonly problem: string } {
   const parsed = parseGoFlags(args, flags);
   if (!parsed.ok) {
     const { problem } = parsed;
     if (problem.kind === 'help') return { kind: 'help' };
-    return { kind: 'refused', problem: goFlagsMessage(problem) };
+    return { kind: 'invalid', problem: goFlagsMessage(problem) };
   }
   const values = new Map<string, string>();
   for (const option of options) {
@@ -64,11 +64,11 @@ export function readOptions(
     const isEnabled = parseGoBoolean(flagValue ?? 'false');
     if (isEnabled === undefined) {
       const problem = `invalid boolean value ${JSON.stringify(flagValue)} for -${name}`;
-      return { kind: 'refused', problem };
+      return { kind: 'invalid', problem };
     }
     if (isEnabled) values.set(name, 'true');
   }
-  return { kind: 'read', options: values, rest: parsed.flags.rest };
+  return { kind: 'parsed', options: values, rest: parsed.flags.rest };
 }
 
 /** Returns one help row per option: the flag, and its description with its environment variable. */

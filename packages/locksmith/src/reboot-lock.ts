@@ -61,7 +61,7 @@ type LockSnapshot = {
 };
 
 type UpdateResult = {
-  readonly kind: 'written' | 'unchanged' | 'refused';
+  readonly kind: 'written' | 'unchanged' | 'rejected';
   readonly before: Semaphore;
   readonly etcdIndex: number;
 };
@@ -113,7 +113,7 @@ export class RebootLock {
       if (hasHolder(current, id)) return current;
       return current.semaphore <= 0 ? undefined : withHolder(current, id);
     }, callOptions);
-    if (kind === 'refused') return { kind: 'full', available: before.semaphore, etcdIndex };
+    if (kind === 'rejected') return { kind: 'full', available: before.semaphore, etcdIndex };
     const isHeld = kind === 'unchanged';
     if (isHeld && releasedBy === undefined) return { kind: 'held' };
     const note = { since: this.#clock.wallTime(), reason };
@@ -163,7 +163,7 @@ export class RebootLock {
       if (!isConsistent(before))
         throw new LocksmithError('E_LOCK_VALUE', this.#describeInconsistency(before, text));
       const after = change(before);
-      if (after === undefined) return { kind: 'refused', before, etcdIndex };
+      if (after === undefined) return { kind: 'rejected', before, etcdIndex };
       // If an earlier attempt had an unknown outcome, it may have made this change.
       if (after === before) return unconfirmed ?? { kind: 'unchanged', before, etcdIndex };
       try {

@@ -7,9 +7,9 @@ import type { Reserve } from './reserve.js';
 
 export type FullDiskPolicy =
   /** Wait for space. A caller is waiting for this write, and its data is stored nowhere else. */
-  | 'waits'
+  | 'wait'
   /** Fail with NoSpaceError. The write is optional. */
-  | 'gives up';
+  | 'fail';
 
 const retryIntervalMs = 250;
 
@@ -55,7 +55,7 @@ export class SpaceManager {
           this.#reserveDepleted = true;
           this.#report();
           if (await this.#options.reserve.release()) continue;
-          if (policy === 'gives up' || this.#closing.signal.aborted) {
+          if (policy === 'fail' || this.#closing.signal.aborted) {
             throw new NoSpaceError('E_NO_SPACE', 'the disk is full', { cause: error });
           }
         }

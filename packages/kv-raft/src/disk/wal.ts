@@ -108,15 +108,15 @@ export class Wal {
    * needed to read the snapshot that the batch installs, if any.
    */
   save(batch: SaveBatch, format = 0): Promise<void> {
-    return this.#enqueue('waits', () => this.#writeBatch(batch, format));
+    return this.#enqueue('wait', () => this.#writeBatch(batch, format));
   }
 
   /** Appends a marker that commits a snapshot. */
   markSnapshot(marker: SnapshotMarker): Promise<void> {
-    return this.#enqueue('gives up', async () => {
+    return this.#enqueue('fail', async () => {
       // The marker is optional. Without it, the snapshot is ignored and the log keeps the entries
       // that it covers.
-      await this.#write('gives up', recordType.snapshotMarker, encodeMarker(marker));
+      await this.#write('fail', recordType.snapshotMarker, encodeMarker(marker));
       this.#rememberMarker(marker);
     });
   }
@@ -154,7 +154,7 @@ export class Wal {
     const parts = encodeBatch({ hardState: this.#hardState, installed: undefined, runs: [] });
     const record = this.#encode(recordType.batch, parts);
     // The closing record is best effort, because no client is waiting for it.
-    if (this.#fits(record)) await this.#append('gives up', record).catch(() => undefined);
+    if (this.#fits(record)) await this.#append('fail', record).catch(() => undefined);
   }
 
   #enqueue(policy: FullDiskPolicy, write: () => Promise<void>): Promise<void> {
@@ -163,7 +163,7 @@ export class Wal {
       try {
         await write();
       } catch (error) {
-        throw policy === 'gives up' && error instanceof NoSpaceError ? error : this.#fail(error);
+        throw policy === 'fail' && error instanceof NoSpaceError ? error : this.#fail(error);
       }
     });
     this.#lastWrite = completion.catch(() => undefined);
@@ -173,11 +173,11 @@ export class Wal {
   async #writeBatch(batch: SaveBatch, formatMin: number): Promise<void> {
     const format = Math.max(formatMin, ...batch.runs.map(requiredLevelForEntries));
     if (format > this.#format) {
-      await this.#space.run('waits', this.#options.beforeFormatUpgrade);
+      await this.#space.run('wait', this.#options.beforeFormatUpgrade);
       this.#format = format;
-      await this.#roll('waits');
+      await this.#roll('wait');
     }
-    await this.#write('waits', recordType.batch, encodeBatch(batch));
+    await this.#write('wait', recordType.batch, encodeBatch(batch));
     this.#hardState = batch.hardState ?? this.#hardState;
     if (batch.installed !== undefined) {
       this.#lastIndex = batch.installed.index;

@@ -5,7 +5,10 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { poll, seededPrng, systemClock } from '@corral/kit';
 import { RecordingLog } from '@corral/kit/testing';
-import { joinDiscovery as joinAs, waitForDiscoveredCluster } from '@corral/server-kit/discovery';
+import {
+  joinDiscovery as joinDiscoveryWithId,
+  waitForDiscoveredCluster,
+} from '@corral/server-kit/discovery';
 import type { DiscoveryOptions } from '@corral/server-kit/discovery';
 import { memberId } from '../../src/member/common/ids.js';
 import { exchange, sendForm, get, parseV2Response } from '../support/exchange.js';
@@ -30,7 +33,7 @@ function discoveryOptions(url: string, dataDir: string, name = 'n1', port = 9): 
 }
 
 const joinDiscovery = (options: DiscoveryOptions) =>
-  joinAs(options, memberId(options.peerUrls, options.url));
+  joinDiscoveryWithId(options, memberId(options.peerUrls, options.url));
 
 type Registration = readonly [key: string, value: string];
 

@@ -26,11 +26,11 @@ class Client(etcd.Client):
         return super().read(key, **options)
 
 
-def again(act):
+def retry(operation):
     """The result of `act`, which is repeated while the cluster has no answer."""
     while True:
         try:
-            return act()
+            return operation()
         except etcd.EtcdKeyNotFound:
             raise
         except (etcd.EtcdException, ValueError):
@@ -39,7 +39,7 @@ def again(act):
 
 def read(client):
     try:
-        return int(again(lambda: client.read("/py/count")).value)
+        return int(retry(lambda: client.read("/py/count")).value)
     except etcd.EtcdKeyNotFound:
         return 0
 
@@ -48,16 +48,16 @@ def count(name):
     client = Client(host=hosts, allow_reconnect=True, read_timeout=3)
     lock = etcd.Lock(client, "counter")
     while True:
-        again(lambda: lock.acquire(blocking=True, lock_ttl=30))
+        retry(lambda: lock.acquire(blocking=True, lock_ttl=30))
         holders.append(name)
         if len(holders) > 1:
             print("overlap", flush=True)
         number = read(client) + 1
         if number <= acks:
-            again(lambda: client.write("/py/count", str(number)))
+            retry(lambda: client.write("/py/count", str(number)))
             print("acked /py/count", number, flush=True)
         holders.remove(name)
-        again(lock.release)
+        retry(lock.release)
         if number > acks:
             return
 

@@ -25,7 +25,7 @@ const failWithFullDisk = (): Promise<never> =>
 it('reports free space only once the reserve is refilled', async () => {
   const disk = new MemoryDisk();
   const { space, states } = createSpaceManager(disk);
-  await expect(space.run('gives up', failWithFullDisk)).rejects.toMatchObject({
+  await expect(space.run('fail', failWithFullDisk)).rejects.toMatchObject({
     code: 'E_NO_SPACE',
   });
   disk.failWith('ENOSPC', ({ kind }) => kind === 'write');
@@ -43,7 +43,7 @@ it('refills the reserve only after a full disk, and not while a write waits for 
   const { space, clock } = createSpaceManager(disk);
   await space.checkSpace();
   let write = failWithFullDisk as () => Promise<string>;
-  const pendingWrite = space.run('waits', () => write());
+  const pendingWrite = space.run('wait', () => write());
   await clock.advance(1_000);
 
   await space.checkSpace();

@@ -12,7 +12,7 @@ import { restoreSnapshot } from '../../src/etcd-data/restore.js';
 import { EtcdState } from '../../src/etcd-data/state.js';
 import { createTestDir } from '../support/test-dir.js';
 
-const otherRestore = vi.hoisted(() => ({ file: '', isAtWork: false }));
+const otherRestore = vi.hoisted(() => ({ file: '', isRunning: false }));
 
 vi.mock('../../src/etcd-data/initial-data.js', async (importOriginal) => ({
   ...(await importOriginal<typeof InitialData>()),
@@ -28,14 +28,14 @@ vi.mock('../../src/disk/acquire-data-dir.js', () => ({
     const file = join(dataDir, otherRestore.file);
     mkdirSync(dirname(file), { recursive: true });
     writeFileSync(file, 'theirs');
-    if (otherRestore.isAtWork) return Promise.reject(inUseError(dataDir, 'process 7', 7));
+    if (otherRestore.isRunning) return Promise.reject(inUseError(dataDir, 'process 7', 7));
     return Promise.resolve({ confirm: () => undefined, release: () => undefined });
   }) satisfies typeof acquireDataDir,
 }));
 
 it.each([
-  ['is still running', { file: 'member.tmp/snap/first', isAtWork: true }, 'in use by process 7'],
-  ['has finished', { file: 'member/snap/first', isAtWork: false }, 'exists. Use --data-dir'],
+  ['is still running', { file: 'member.tmp/snap/first', isRunning: true }, 'in use by process 7'],
+  ['has finished', { file: 'member/snap/first', isRunning: false }, 'exists. Use --data-dir'],
 ])(
   'does not touch the files of a concurrent restore that %s',
   async (_scenario, otherState, message) => {

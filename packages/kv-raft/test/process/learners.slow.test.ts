@@ -51,7 +51,10 @@ async function runScenario(start: StartServer): Promise<Readonly<Record<string, 
   const id = added.member!.id;
   outcomes['added'] = added.members.map(({ name, isLearner }) => [name, isLearner]).sort();
   await record('promoted before catching up', voter.call('memberPromote', { id }));
-  await record('another', voter.call('memberAdd', { peerUrls: ['http://c:1'], isLearner: true }));
+  await record(
+    'second learner',
+    voter.call('memberAdd', { peerUrls: ['http://c:1'], isLearner: true }),
+  );
   start([...b.args, '-initial-cluster-state', 'existing']);
   await waitForStartup(b.url);
   const learner = connectClient(b);
@@ -101,7 +104,7 @@ const expectedOutcomes = {
     ['a', false],
   ],
   'promoted before catching up': 'can only promote a learner member which is in sync with leader',
-  another: 'too many learner members in cluster',
+  'second learner': 'too many learner members in cluster',
   'linearizable read on learner': notSupportedOnLearner,
   'serializable read on learner': ['v'],
   'write on learner': notSupportedOnLearner,

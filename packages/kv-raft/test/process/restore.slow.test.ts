@@ -17,7 +17,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { runBackup } from '../../src/backup/backup-command.js';
 import { writeForEtcd } from '../../src/etcd-data/export-to-etcd.js';
 import { runRestore } from '../../src/etcd-data/restore-command.js';
-import { writeV2Data as fillV2, readV2State, startWithDataDir } from '../support/etcd-data.js';
+import { writeV2Data, readV2State, startWithDataDir } from '../support/etcd-data.js';
 import type { V2State } from '../support/etcd-data.js';
 import { planCluster, spawnEtcd2 } from '../support/etcd2.js';
 import type { ClusterMember } from '../support/etcd2.js';
@@ -121,7 +121,7 @@ describe('seeding a new cluster', () => {
     await waitForStartup(url);
     using client = new V3Client(url);
     await populateV3(client);
-    await fillV2(url, 0);
+    await writeV2Data(url, 0);
     const [before, v2Before] = [await readV3State(client), await readV2State(url)];
     sourceState = { v3: before, v2: v2Before };
     const saveResult = await etcdctlSnapshot('save', snapshotPath, `--endpoints=${url}`);

@@ -27,7 +27,7 @@ export function readCommandLine(
 ): ParsedCommandLine {
   const result = readOptions(args, environment, 'LOCKSMITHCTL');
   if (result.kind === 'help') return exitWithOutput(formatGlobalHelp());
-  if (result.kind === 'refused') return usageError(result.problem, formatGlobalHelp());
+  if (result.kind === 'invalid') return usageError(result.problem, formatGlobalHelp());
   if (result.options.has('version')) return exitWithOutput(`locksmithctl version ${version}\n`);
   const [command = 'help', ...rest] = result.rest;
   return readCommand(command, rest, result.options);

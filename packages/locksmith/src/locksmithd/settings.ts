@@ -33,7 +33,7 @@ type Environment = Readonly<Record<string, string | undefined>>;
 export function readSettings(args: readonly string[], environment: Environment): SettingsResult {
   const parsed = readOptions(args, environment, 'LOCKSMITHD');
   if (parsed.kind === 'help') return { kind: 'exit', code: 0, stdout: usage(), stderr: '' };
-  if (parsed.kind === 'refused') return usageError(parsed.problem);
+  if (parsed.kind === 'invalid') return usageError(parsed.problem);
   const { options, rest } = parsed;
   if (options.has('version')) {
     return { kind: 'exit', code: 0, stdout: `locksmithd version ${version}\n`, stderr: '' };
