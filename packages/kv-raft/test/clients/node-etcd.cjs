@@ -1,6 +1,5 @@
-// node-etcd: sets keys one after the other, each until it is acknowledged ("acked KEY VALUE"), while
-// its watcher follows them ("seen KEY VALUE"). Ends when the last one
-// is acknowledged and seen.
+// Sets keys in sequence with node-etcd, retrying each until it is acknowledged ("acked KEY VALUE"),
+// while a watcher follows them ("seen KEY VALUE"). Exits once the last is acknowledged and seen.
 const Etcd = require('node-etcd');
 
 const acks = Number(process.env.ACKS);
@@ -28,7 +27,7 @@ function set(number) {
   });
 }
 
-// From the first index on: what is written before the watch is there is part of its history.
+// Watch from index 1, so that writes made before the watch is established are replayed.
 const watcher = etcd.watcher('/js', 1, { recursive: true });
 watcher.on('change', ({ node }) => {
   console.log(`seen ${node.key} ${node.value}`);

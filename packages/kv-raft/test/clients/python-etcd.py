@@ -1,5 +1,5 @@
-"""python-etcd: two workers count a key up under its lock recipe. Prints "acked KEY VALUE" for every
-count that was written, and "overlap" when both held the lock at once."""
+"""Two workers increment a key under python-etcd's lock recipe. Prints "acked KEY VALUE" for every
+increment that was written, and "overlap" if both held the lock at once."""
 import logging
 import os
 import threading
@@ -17,8 +17,8 @@ holders = []
 
 
 class Client(etcd.Client):
-    """Reads at a quorum. The lock recipe reads at one member, which may not know yet that a lock was
-    released when its leader dies: then the recipe renews the released key, and both workers hold it."""
+    """Uses quorum reads. By default, the lock recipe reads from one member, which may have missed a
+    release when its leader dies. The recipe then renews the released key, and both workers hold the lock."""
 
     def read(self, key, **options):
         if not options.get("wait"):
@@ -27,7 +27,7 @@ class Client(etcd.Client):
 
 
 def retry(operation):
-    """The result of `act`, which is repeated while the cluster has no answer."""
+    """Returns the result of `operation`, retrying it while the cluster is unavailable."""
     while True:
         try:
             return operation()
