@@ -48,7 +48,7 @@ export type State = {
  * Unknown-outcome writes with the same preconditions and effect. They are interchangeable, so the
  * search always takes the first unused one.
  */
-export type WriteGroup = { readonly steps: Step[]; usedCount: number; readonly id: number };
+export type WriteGroup = { readonly steps: Step[]; usedCount: number };
 
 export class Step {
   readonly operation: Operation;

@@ -69,7 +69,7 @@ export function groupEquivalentWrites(
     ]);
     let group = groups.get(key);
     if (group === undefined) {
-      group = { steps: [], usedCount: 0, id: groups.size };
+      group = { steps: [], usedCount: 0 };
       groups.set(key, group);
     }
     group.steps.push(step);
