@@ -5,7 +5,7 @@ export type { RunningValidator, ValidatorOptions } from './server.js';
 export { validatorRoutes } from './routes.js';
 export type { ValidatorRoutesOptions } from './routes.js';
 export { commonHeaders, pagePolicy } from './page-headers.js';
-export { checkHostAndOrigin as refusalOf } from '@corral/kit';
+export { checkHostAndOrigin } from '@corral/kit';
 export type { OriginHeaders } from '@corral/kit';
 
 // Deprecated aliases for names that earlier releases exported.
@@ -16,4 +16,8 @@ export {
 export type {
   /** @deprecated Use `OriginHeaders`. */
   OriginHeaders as Visit,
+} from '@corral/kit';
+export {
+  /** @deprecated Use `checkHostAndOrigin`. */
+  checkHostAndOrigin as refusalOf,
 } from '@corral/kit';
