@@ -1,35 +1,36 @@
-// Speed of the built checker, on right histories: half reads, 2 % of the requests without an answer.
+// Measures the built checker on valid histories, in which half of the requests are reads and 2% get no response.
 // Run after the build:
 //   node packages/checker/bench/checker-bench.js
 import { seededPrng } from '@corral/kit';
 import { checkHistory } from '../dist/index.js';
 
-/** Request `at` takes effect at time `at`, so clients overlap, and none has two at a time. */
+/** Request number `time` takes effect at that time. Clients overlap, but each has only one request in flight. */
 function makeHistory(count, clients, keys) {
   const random = seededPrng(1);
   const nodes = new Map();
   const operations = [];
-  for (let at = 1; at <= count; at += 1) {
+  for (let time = 1; time <= count; time += 1) {
     const key = `/k${random.below(keys)}`;
     const isRead = random.below(2) === 0;
     const isLost = random.below(50) === 0;
     const previous = nodes.get(key);
     let action = { kind: 'get', quorum: true };
     if (!isRead) {
-      action = { kind: 'set', value: `v${at}` };
-      const happens = !isLost || random.below(2) === 0;
-      if (happens) nodes.set(key, { value: `v${at}`, modifiedIndex: at, createdIndex: at });
+      action = { kind: 'set', value: `v${time}` };
+      const takesEffect = !isLost || random.below(2) === 0;
+      if (takesEffect)
+        nodes.set(key, { value: `v${time}`, modifiedIndex: time, createdIndex: time });
     }
     const node = nodes.get(key);
     let outcome = { kind: 'ok', node, previous: isRead ? undefined : previous };
     if (node === undefined) outcome = { kind: 'refused', reason: 'not-found', index: undefined };
     if (isLost) outcome = { kind: 'unknown' };
     operations.push({
-      client: isLost ? clients + at : at % clients,
+      client: isLost ? clients + time : time % clients,
       key,
       action,
-      invokedAt: at - (random.next() * clients) / 2,
-      returnedAt: isLost ? undefined : at + (random.next() * clients) / 2,
+      invokedAt: time - (random.next() * clients) / 2,
+      returnedAt: isLost ? undefined : time + (random.next() * clients) / 2,
       outcome,
     });
   }
@@ -43,15 +44,15 @@ for (const [count, clients, keys] of [
 ]) {
   const history = makeHistory(count, clients, keys);
   const seconds = [1, 2, 3].map(() => {
-    const before = process.cpuUsage();
+    const startUsage = process.cpuUsage();
     const { kind } = checkHistory(history);
-    if (kind !== 'linearizable') throw new Error(`a right history was called ${kind}`);
-    const { user, system } = process.cpuUsage(before);
+    if (kind !== 'linearizable') throw new Error(`a valid history got the verdict ${kind}`);
+    const { user, system } = process.cpuUsage(startUsage);
     return (user + system) / 1e6;
   });
   const median = seconds.sort((a, b) => a - b)[1];
   console.log(
     `${count} operations, ${clients} clients, ${keys} keys: ${median.toFixed(1)} s of CPU, ` +
-      `${Math.round(count / median)} operations a second`,
+      `${Math.round(count / median)} operations per second`,
   );
 }

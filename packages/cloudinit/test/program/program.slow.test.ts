@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
-import { runProgram as run } from '../support/program.js';
+import { runProgram } from '../support/program.js';
 import type { Result } from '../support/program.js';
 import { writeFileIn, temporaryDir, dumpTree } from '../support/temporary-dir.js';
 
@@ -18,7 +18,7 @@ async function runWithUserData(
   using dir = temporaryDir();
   const file = writeFileIn(dir.path, 'user-data', text);
   const root = join(dir.path, 'root');
-  const result = await run(buildArgs(file, root), { COREOS_PRIVATE_IPV4: '10.9.8.7' });
+  const result = await runProgram(buildArgs(file, root), { COREOS_PRIVATE_IPV4: '10.9.8.7' });
   const tree = dumpTree(dir.path).replace(/^== \/user-data.*\n[^]*?(?=^== |$(?![^]))/m, '');
   return { ...result, tree };
 }
@@ -43,7 +43,7 @@ describe('command line', () => {
     [['-h'], 0, '', 'Usage of coreos-cloudinit:'],
     [['-from-file=/nonexistent/x', '-validate'], 1, '', 'Failed fetching user-data: ENOENT'],
   ])('handles %j and exits with %d', async (args, code, stdout, stderr) => {
-    const result = await run(args);
+    const result = await runProgram(args);
 
     expect(result.code).toBe(code);
     expect(result.stdout.startsWith(stdout) && (stdout !== '' || result.stdout === '')).toBe(true);
@@ -55,7 +55,7 @@ describe('-validate', () => {
   it.each(['central', 'worker', 'core-01'])(
     'reports nothing for examples/article/%s.yaml',
     async (name) => {
-      expect(await run(['--validate', `--from-file=${articleDir}/${name}.yaml`])).toEqual({
+      expect(await runProgram(['--validate', `--from-file=${articleDir}/${name}.yaml`])).toEqual({
         code: 0,
         stdout: '',
         stderr: '',
@@ -310,7 +310,7 @@ it('produces the same output and exit codes in the built binary as in-process', 
     return { code: status, stdout, stderr };
   });
   const inProcess: Result[] = [];
-  for (const args of commandLines('here')) inProcess.push(await run(args, environment));
+  for (const args of commandLines('here')) inProcess.push(await runProgram(args, environment));
 
   expect(built).toEqual(inProcess);
   expect(dumpTree(join(dir.path, 'built'))).toContain('/etc/hostname 644\na-10.9.8.7\n');
@@ -322,7 +322,7 @@ it.each(['reference', 'pretty'])('escapes control characters in the %s report', 
   const file = writeFileIn(dir.path, 'user-data', `#cloud-config\n${body}`);
 
   const root = `-root=${join(dir.path, 'root')}`;
-  const { stderr } = await run([`-from-file=${file}`, root, `-report=${format}`]);
+  const { stderr } = await runProgram([`-from-file=${file}`, root, `-report=${format}`]);
 
   expect(stderr).toContain('unrecognized key "\\u001b]0;title\\u0007"\n');
   expect(stderr).toContain('Set hostname to a\\u001b[2J\\u000ab\n');
