@@ -76,7 +76,7 @@ export const membership: readonly Mutant[] = [
     to: 'if (remaining >= 0) return undefined;',
     judge: 'tests',
     tests: 'kv-raft/test/api/v2/admin/members.test.ts',
-    violates: /refuses to remove the only member/,
+    violates: /rejects the removal of the only member/,
   },
   {
     name: 'unsafe-addition',
@@ -88,7 +88,7 @@ export const membership: readonly Mutant[] = [
     to: 'if (started.length >= 0) return undefined;',
     judge: 'tests',
     tests: 'kv-raft/test/cluster-sequences.slow.test.ts',
-    violates: /nor may there be a fourth/,
+    violates: /a fourth member is rejected/,
   },
   {
     name: 'learner-votes',

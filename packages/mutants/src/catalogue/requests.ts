@@ -145,7 +145,7 @@ export const requests: readonly Mutant[] = [
     to: 'this.members.reload();',
     judge: 'tests',
     tests: 'kv-raft/test/auth/auth-state.test.ts',
-    violates: /comes and goes with a snapshot/,
+    violates: /is replaced when a snapshot is restored/,
   },
   {
     name: 'old-users',
@@ -157,6 +157,6 @@ export const requests: readonly Mutant[] = [
     to: '}',
     judge: 'tests',
     tests: 'kv-raft/test/auth/auth-state.test.ts',
-    violates: /follows what comes by the log/,
+    violates: /follows changes that are applied from the log/,
   },
 ];
