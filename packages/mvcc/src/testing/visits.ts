@@ -34,7 +34,7 @@ export function countVisits(onVisit: () => void): () => void {
   });
   return () => {
     Object.defineProperties(prototype, {
-      living: originals.live,
+      live: originals.live,
       forgetPrevious: originals.forgetPrevious,
     });
   };
