@@ -1,5 +1,5 @@
-// How fast a list of 50,000 pairs of 2 KiB is encoded, part by part and in one go, to protobuf and to JSON:
-// processor time, collecting garbage included. Run after the build:
+// Measures the CPU time, including garbage collection, to encode 50,000 key-value pairs of 2 KiB as
+// protobuf and as JSON, in parts and in one go. Run after the build:
 //   node packages/etcd3/bench/parts-bench.js
 import { rangeResponse, writeJsonInParts } from '../dist/index.js';
 
@@ -13,17 +13,17 @@ const kvs = Array.from({ length: 50_000 }, (_, i) => ({
 }));
 const message = { kvs, count: kvs.length };
 
-report('protobuf, measured only', measured);
+report('protobuf, measured only', measure);
 report('protobuf in parts', () => {
-  const { length, next } = measured();
-  for (let at = 0; at < length;) at += next().length;
+  const { length, next } = measure();
+  for (let offset = 0; offset < length;) offset += next().length;
 });
 report('protobuf in one go', () => rangeResponse.encode(message));
 report('JSON in parts', () => {
   for (const text of writeJsonInParts(rangeResponse, message)) Buffer.from(text, 'latin1');
 });
 
-function measured() {
+function measure() {
   const measuring = rangeResponse.encodeInParts(message);
   for (;;) {
     const { done, value } = measuring.next();
@@ -31,12 +31,12 @@ function measured() {
   }
 }
 
-function report(what, run) {
+function report(label, run) {
   const millis = Array.from({ length: runs }, () => {
-    const begin = process.cpuUsage();
+    const start = process.cpuUsage();
     run();
-    const { user, system } = process.cpuUsage(begin);
+    const { user, system } = process.cpuUsage(start);
     return (user + system) / 1_000;
   }).sort((a, b) => a - b);
-  console.log(`${what}: ${millis[(runs - 1) / 2].toFixed(0)} ms, best ${millis[0].toFixed(0)}`);
+  console.log(`${label}: ${millis[(runs - 1) / 2].toFixed(0)} ms, best ${millis[0].toFixed(0)}`);
 }

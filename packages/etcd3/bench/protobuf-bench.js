@@ -1,7 +1,7 @@
-// Processor time of our protobuf and of npm's protobufjs for the messages that a server has most: a put, and
-// the answer to a range with many keys. The store holds bytes as latin1 text and 64 bits as numbers or
-// bigints; protobufjs has Buffers and objects of its own, so that its messages have to be converted.
-// protobufjs comes with the tools of development. Run after the build:
+// Compares the CPU time of Corral's protobuf codec with that of protobufjs, for the most common
+// messages: a put request and a range response with many keys. The store holds bytes as latin1
+// strings and 64-bit integers as numbers or bigints. protobufjs uses Buffers and Longs, so its
+// messages must be converted. protobufjs is installed with the dev dependencies. Run after the build:
 //   node packages/etcd3/bench/protobuf-bench.js
 import protobuf from 'protobufjs';
 import { putRequest, rangeResponse } from '../dist/index.js';
@@ -29,7 +29,7 @@ function toPut({ key, value, lease }) {
   return { key: fromText(key), value: fromText(value), lease: fromId(lease) };
 }
 
-function ofPut({ key, value, lease }) {
+function fromPut({ key, value, lease }) {
   return { key: key.latin1Slice(), value: value.latin1Slice(), lease: toId(lease) };
 }
 
@@ -38,7 +38,7 @@ function toKeyValue({ key, createRevision, modRevision, version, value, lease })
   return { key: fromText(key), ...revisions, value: fromText(value), lease: fromId(lease) };
 }
 
-function ofKeyValue({ key, createRevision, modRevision, version, value, lease }) {
+function fromKeyValue({ key, createRevision, modRevision, version, value, lease }) {
   return {
     key: key.latin1Slice(),
     createRevision: createRevision.toNumber(),
@@ -62,52 +62,54 @@ function toId({ low, high }) {
 }
 
 const { key, value, lease } = keyValue(1);
-compare('put', putRequest, 'PutRequest', { key, value, lease }, toPut, ofPut);
+compare('put', putRequest, 'PutRequest', { key, value, lease }, toPut, fromPut);
 compare(
   `range with ${keys} keys`,
   rangeResponse,
   'RangeResponse',
   { kvs: Array.from({ length: keys }, (_, i) => keyValue(i)), count: keys },
   ({ kvs, count }) => ({ kvs: kvs.map(toKeyValue), count }),
-  ({ kvs, count }) => ({ kvs: kvs.map(ofKeyValue), count: count.toNumber() }),
+  ({ kvs, count }) => ({ kvs: kvs.map(fromKeyValue), count: count.toNumber() }),
 );
 
-function compare(what, ours, name, message, convert, convertBack) {
-  // Anew for each measurement: the code that protobufjs makes is quicker when it sees objects of one kind.
-  const theirs = () => protobuf.parse(proto).root.lookupType(name);
-  const bytes = ours.encode(message);
-  const [writer, plainWriter, reader, plainReader] = [theirs(), theirs(), theirs(), theirs()];
-  const plain = plainWriter.decode(bytes);
-  if (!bytes.equals(writer.encode(convert(message)).finish())) throw new Error('they differ');
-  report(`${what}, to bytes`, [
-    () => ours.encode(message),
+function compare(label, corralType, name, message, convert, convertBack) {
+  // Use a fresh type for each measurement, because protobufjs's generated code is faster when it
+  // sees only one object shape.
+  const loadType = () => protobuf.parse(proto).root.lookupType(name);
+  const bytes = corralType.encode(message);
+  const [writer, rawWriter, reader, rawReader] = [loadType(), loadType(), loadType(), loadType()];
+  const raw = rawWriter.decode(bytes);
+  if (!bytes.equals(writer.encode(convert(message)).finish()))
+    throw new Error('the encodings differ');
+  report(`${label}, to bytes`, [
+    () => corralType.encode(message),
     () => writer.encode(convert(message)).finish(),
-    () => plainWriter.encode(plain).finish(),
+    () => rawWriter.encode(raw).finish(),
   ]);
-  report(`${what}, from bytes`, [
-    () => ours.decode(bytes),
+  report(`${label}, from bytes`, [
+    () => corralType.decode(bytes),
     () => convertBack(reader.decode(bytes)),
-    () => plainReader.decode(bytes),
+    () => rawReader.decode(bytes),
   ]);
 }
 
-function report(what, calls) {
+function report(label, calls) {
   const micros = calls.map(() => []);
-  // In turns, so that a busy machine slows down all of them.
+  // Interleave the calls, so that a busy machine slows them all down equally.
   for (let run = 0; run < runs; run += 1) {
-    for (const [i, call] of calls.entries()) micros[i].push(microsOf(call));
+    for (const [i, call] of calls.entries()) micros[i].push(measureMicros(call));
   }
-  const [own, converted, plain] = micros.map((all) => {
-    return `${all.sort((a, b) => a - b)[(runs - 1) / 2].toFixed(2)} µs`;
+  const [corral, converted, raw] = micros.map((samples) => {
+    return `${samples.sort((a, b) => a - b)[(runs - 1) / 2].toFixed(2)} µs`;
   });
-  console.log(`${what}: ${own}; protobufjs ${converted}, without conversion ${plain}`);
+  console.log(`${label}: ${corral}; protobufjs ${converted}, without conversion ${raw}`);
 }
 
-/** The processor time of one call. */
-function microsOf(call) {
-  const begin = process.cpuUsage();
+/** Returns the mean CPU time of a call in microseconds. */
+function measureMicros(call) {
+  const start = process.cpuUsage();
   let calls = 0;
   for (const end = performance.now() + runMs; performance.now() < end; calls += 1) call();
-  const { user, system } = process.cpuUsage(begin);
+  const { user, system } = process.cpuUsage(start);
   return (user + system) / calls;
 }

@@ -1,4 +1,4 @@
-// v3 auth over gRPC. The comparisons with etcd's responses are in ../../answers.
+// v3 auth over gRPC: tokens, and the permissions that each call requires.
 import { ManualClock } from '@corral/kit/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { alarmAction, alarmKind } from '../../../src/api/v3/machine/alarms.js';

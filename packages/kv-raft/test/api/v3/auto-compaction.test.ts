@@ -1,5 +1,5 @@
 // Automatic compaction follows the schedule of etcd 3.5 and runs only on the leader.
-import { setImmediate as turn } from 'node:timers/promises';
+import { setImmediate as nextIteration } from 'node:timers/promises';
 import { compactionRequest, putRequest } from '@corral/etcd3';
 import { seededPrng } from '@corral/kit';
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
@@ -43,7 +43,7 @@ class FakeHistory {
   async advanceMinutes(minutes: number): Promise<this> {
     for (let i = 0; i < minutes; i += 1) {
       await this.clock.advance(minuteMs);
-      await turn();
+      await nextIteration();
     }
     return this;
   }

@@ -41,7 +41,7 @@ type TestServer = {
 
 const idleMs = 60_000;
 
-/** Starts a server whose response body is "short" on the fast path, and "long" through Node. */
+/** Starts a server whose response body is "fast" on the fast path, and "slow" through Node. */
 async function startServer(handler: Partial<FastPathHandler> = {}): Promise<TestServer> {
   const fixture = {
     fastRequests: [] as FastPathRequest[],
@@ -55,7 +55,7 @@ async function startServer(handler: Partial<FastPathHandler> = {}): Promise<Test
     onIdle: () => (flushedCount += 1),
     idleMs,
   });
-  const fastResponse = { status: 200, headers: [], body: 'short' };
+  const fastResponse = { status: 200, headers: [], body: 'fast' };
   fastPath.serve(
     {
       answer(request) {
@@ -71,7 +71,7 @@ async function startServer(handler: Partial<FastPathHandler> = {}): Promise<Test
   );
   const server = createServer((request, response) => {
     fixture.nodeRequests.push(`${request.method} ${request.url}`);
-    request.resume().on('end', () => response.end('long'));
+    request.resume().on('end', () => response.end('slow'));
   });
   const sockets: Socket[] = [];
   interceptConnections(server, (socket, toNode) => {
@@ -120,7 +120,7 @@ class Client {
   /** Waits for `count` responses and returns their bodies. */
   async waitForResponses(count: number): Promise<readonly string[]> {
     for (;;) {
-      const bodies = this.text.match(/short|long|late/g) ?? [];
+      const bodies = this.text.match(/fast|slow|late/g) ?? [];
       if (bodies.length >= count) return bodies;
       await once(this.socket, 'data');
     }
@@ -190,10 +190,10 @@ describe('a connection', () => {
     const client = new Client(fixture.port);
 
     client.send(getRequest + putRequest.slice(0, -3));
-    expect(await client.waitForResponses(1)).toEqual(['short']);
+    expect(await client.waitForResponses(1)).toEqual(['fast']);
     client.send(putRequest.slice(-3) + getRequest);
 
-    expect(await client.waitForResponses(3)).toEqual(['short', 'long', 'long']);
+    expect(await client.waitForResponses(3)).toEqual(['fast', 'slow', 'slow']);
     expect(fixture.nodeRequests).toEqual(['PUT /v2/keys/a', 'GET /v2/keys/a?quorum=true']);
   });
 
@@ -205,7 +205,7 @@ describe('a connection', () => {
 
     client.send(getRequest + putRequest + getRequest);
 
-    expect(await client.waitForResponses(3)).toEqual(['short', 'short', 'short']);
+    expect(await client.waitForResponses(3)).toEqual(['fast', 'fast', 'fast']);
     expect(chunks).toHaveLength(1);
     expect(fixture.fastRequests.map(({ method, body }) => method + body.toString())).toEqual([
       'GET',
@@ -232,7 +232,7 @@ describe('a connection', () => {
     await other.waitForResponses(1);
     responders[0]?.();
 
-    expect(await client.waitForResponses(2)).toEqual(['late', 'long']);
+    expect(await client.waitForResponses(2)).toEqual(['late', 'slow']);
   });
 
   it('closes after the response if the member is draining or the client has half-closed', async () => {
@@ -246,26 +246,26 @@ describe('a connection', () => {
     const halfClosedClient = new Client(idleFixture.port);
     halfClosedClient.socket.end(getRequest);
     await once(halfClosedClient.socket, 'end');
-    expect(halfClosedClient.text).toContain('short');
+    expect(halfClosedClient.text).toContain('fast');
   });
 });
 
 /** A handler whose responses the test sends by calling `responders`. */
 function manualResponses(): {
   readonly responders: ((body?: string) => void)[];
-  readonly answer: FastPathHandler['answer'];
+  readonly respond: FastPathHandler['answer'];
 } {
   const responders: ((body?: string) => void)[] = [];
   const respond = (): Promise<BufferedResponse> =>
     new Promise((resolve) => {
       responders.push((body = 'late') => resolve({ status: 200, headers: [], body }));
     });
-  return { responders, answer: respond };
+  return { responders, respond };
 }
 
 describe('a request pipelined after a pending one', () => {
   it('gets a response even if the client has half-closed', async () => {
-    const { responders, answer: respond } = manualResponses();
+    const { responders, respond } = manualResponses();
     const fixture = await startServer({ answer: respond });
     const client = new Client(fixture.port);
     client.send(putRequest);
@@ -282,7 +282,7 @@ describe('a request pipelined after a pending one', () => {
   });
 
   it('is not executed if the connection closes after the first response', async () => {
-    const { responders, answer: respond } = manualResponses();
+    const { responders, respond } = manualResponses();
     const fixture = await startServer({ answer: respond });
     const client = new Client(fixture.port);
     client.send(putRequest);
@@ -299,7 +299,7 @@ describe('a request pipelined after a pending one', () => {
   });
 
   it('is not executed while the client is not reading', async () => {
-    const { responders, answer: respond } = manualResponses();
+    const { responders, respond } = manualResponses();
     const fixture = await startServer({ answer: respond });
     const client = new Client(fixture.port);
     client.socket.pause();
@@ -322,14 +322,14 @@ describe('a request pipelined after a pending one', () => {
   });
 
   it('keeps its order among thousands that arrive at once', async () => {
-    const { responders, answer: respond } = manualResponses();
+    const { responders, respond } = manualResponses();
     const handledUrls: string[] = [];
     const fixture = await startServer({
       answer: (request, createReader) => {
         handledUrls.push(request.url);
         const isImmediate = request.method === 'GET';
         return isImmediate
-          ? { status: 200, headers: [], body: 'short' }
+          ? { status: 200, headers: [], body: 'fast' }
           : respond(request, createReader);
       },
     });
@@ -465,12 +465,12 @@ describe('a watch', () => {
     readers[0]?.end();
     client.send(putRequest);
 
-    expect(await client.waitForResponses(1)).toEqual(['long']);
+    expect(await client.waitForResponses(1)).toEqual(['slow']);
   });
 
   it('holds back later requests until its lagging client has read everything', async () => {
     const readers: WatchReader[] = [];
-    const { responders, answer: respondLater } = manualResponses();
+    const { responders, respond: respondLater } = manualResponses();
     const respond: FastPathHandler['answer'] = (request, createReader) => {
       if (request.method === 'PUT') return respondLater(request, createReader);
       const reader = createReader();
@@ -544,7 +544,7 @@ it(
         sendRequest(nodeMember.url, request, { Cookie: 'a=b' }),
       ]);
       if (JSON.stringify(fast) !== JSON.stringify(viaNode))
-        differences.push({ asked: request, short: fast, long: viaNode });
+        differences.push({ request, fast, viaNode });
     }
 
     expect(differences).toEqual([]);

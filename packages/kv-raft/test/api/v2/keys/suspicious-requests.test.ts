@@ -26,7 +26,7 @@ afterAll(async () => {
 
 function put(type: string | undefined, body: string, query = ''): RawRequest {
   const headers = type === undefined ? {} : { 'Content-Type': type };
-  return { method: 'PUT', path: `/v2/keys/doubt${query}`, headers, body };
+  return { method: 'PUT', path: `/v2/keys/suspect${query}`, headers, body };
 }
 
 const suspiciousCases: readonly (readonly [string, RawRequest, number, number, string])[] = [
@@ -71,7 +71,7 @@ describe('a suspicious request', () => {
         parseV2Response(response).errorCode,
         parseV2Response(response).cause,
       ]).toEqual([status, code, cause]);
-      expect((await get(strict.url, '/v2/keys/doubt')).status).toBe(404);
+      expect((await get(strict.url, '/v2/keys/suspect')).status).toBe(404);
     },
   );
 
@@ -91,7 +91,7 @@ describe('a suspicious request', () => {
     expect(warnings.map(({ message, fields }) => [message, fields])).toEqual(
       [suspiciousCases[0], suspiciousCases[2]].map((testCase) => [
         'part of a request was ignored; use -strict-requests to reject such requests',
-        { path: '/v2/keys/doubt', why: testCase?.[4] },
+        { path: '/v2/keys/suspect', why: testCase?.[4] },
       ]),
     );
   });

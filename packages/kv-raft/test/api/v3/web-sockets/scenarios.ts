@@ -3,9 +3,9 @@ import { WebSocketClient } from '../../../support/web-socket.js';
 import type { OutgoingFrame } from '../../../support/web-socket.js';
 
 /** A message or frame to send, followed by the expected responses. */
-type Step = readonly [said: string | OutgoingFrame, ...heard: string[]];
+type Step = readonly [sent: string | OutgoingFrame, ...received: string[]];
 
-type Scenario = readonly [what: string, path: string, ...turns: Step[]];
+type Scenario = readonly [label: string, path: string, ...steps: Step[]];
 
 const rangeRequest = '{"key":"YQ=="}';
 const rangeResponse =
