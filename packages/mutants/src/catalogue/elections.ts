@@ -69,7 +69,7 @@ export const elections: readonly Mutant[] = [
     to: 'return index > this.lastIndex || (index === this.lastIndex && term >= this.lastTerm);',
     judge: 'tests',
     tests: 'raft/test/paper.test.ts',
-    violates: /a log .* against one that ends at/,
+    violates: /compares log .* with a candidate/,
   },
   {
     name: 'compare-stable-log',
@@ -80,7 +80,7 @@ export const elections: readonly Mutant[] = [
     to: '(term === this.lastTerm && index >= this.#stableIndex)',
     judge: 'tests',
     tests: 'raft/test/paper.test.ts',
-    violates: /not durable yet count for the comparison/,
+    violates: /includes unsaved entries when comparing logs/,
   },
   {
     name: 'vote-over-terms',
@@ -121,7 +121,7 @@ export const elections: readonly Mutant[] = [
     to: 'return false;',
     judge: 'tests',
     tests: 'raft/test/dissertation.test.ts',
-    violates: /who hears a leader ignores those who do not/,
+    violates: /ignores vote requests while hearing from a leader/,
   },
   {
     name: 'no-check-quorum',
@@ -153,7 +153,7 @@ export const elections: readonly Mutant[] = [
     to: 'electionTicks + Math.floor(random.next())',
     judge: 'tests',
     tests: 'raft/test/paper.test.ts',
-    violates: /time-outs lie between/,
+    violates: /spreads election timeouts evenly/,
   },
   {
     name: 'no-voter-no-vote',

@@ -21,7 +21,7 @@ export const membership: readonly Mutant[] = [
     to: '',
     judge: 'tests',
     tests: 'raft/test/dissertation.test.ts',
-    violates: /none before an entry of the own term is committed/,
+    violates: /rejects a change until an entry of the current term is committed/,
   },
   {
     name: 'old-commit-index',
@@ -43,7 +43,7 @@ export const membership: readonly Mutant[] = [
     to: 'return Math.min(commit, log.stableIndex, (unsavedChanges[-1] ?? Infinity) - 1);',
     judge: 'tests',
     tests: 'raft/test/dissertation.test.ts',
-    violates: /applied only when the commit of it is durable/,
+    violates: /applies a change only once its commit is durable/,
   },
   {
     name: 'behind-own-removal',
@@ -65,7 +65,7 @@ export const membership: readonly Mutant[] = [
     to: '',
     judge: 'tests',
     tests: 'raft/test/dissertation.test.ts',
-    violates: /a removed member hears of it/,
+    violates: /notifies a removed member only once the commit is durable/,
   },
   {
     name: 'unsafe-removal',
@@ -127,6 +127,6 @@ export const membership: readonly Mutant[] = [
     ],
     judge: 'tests',
     tests: 'raft/test/learners.test.ts',
-    violates: /never asks for votes/,
+    violates: /does not campaign on a timeout/,
   },
 ];

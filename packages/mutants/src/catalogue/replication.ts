@@ -140,7 +140,7 @@ export const replication: readonly Mutant[] = [
     to: "if (this.state !== 'snapshot' || !succeeded) return;\n    this.#become",
     judge: 'tests',
     tests: 'raft/test/progress.property.test.ts',
-    violates: /is never stuck/,
+    violates: /always resumes once the snapshot has finished/,
   },
   {
     name: 'old-snapshot',

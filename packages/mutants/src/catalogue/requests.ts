@@ -64,7 +64,7 @@ export const requests: readonly Mutant[] = [
     to: 'core.uncommittedBytes + bytes > Infinity',
     judge: 'tests',
     tests: 'raft/test/bounds.test.ts',
-    violates: /above the limit of uncommitted bytes are refused/,
+    violates: /rejects proposals over the uncommitted bytes limit/,
   },
   {
     name: 'watch-misses-snapshot',
@@ -133,7 +133,7 @@ export const requests: readonly Mutant[] = [
     to: 'return byIndex !== 0 ? false : depthOf',
     judge: 'tests',
     tests: 'store/test/tree/ttl-heap.test.ts',
-    violates: /by expiration, then by createdIndex/,
+    violates: /by expiration, then createdIndex/,
   },
   {
     name: 'old-users-after-snapshot',
