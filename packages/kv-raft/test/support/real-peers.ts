@@ -41,7 +41,7 @@ export async function startPeer(
     /** If set, the peer listens on HTTPS. */
     readonly tls?: TlsFiles;
     /** Overrides the dial options, for example to dial with another certificate. */
-    readonly dialling?: Partial<DialOptions>;
+    readonly dialOptions?: Partial<DialOptions>;
   } = {},
 ): Promise<RealPeer> {
   const log = new RecordingLog();
@@ -63,7 +63,7 @@ export async function startPeer(
     dialOptions: {
       dialMap: (host) => host,
       secureContext: tls && (() => tls.dialContext()),
-      ...options.dialling,
+      ...options.dialOptions,
     },
     electionTimeoutMs: options.electionTimeoutMs ?? 5_000,
     silenceMs: options.silenceMs,

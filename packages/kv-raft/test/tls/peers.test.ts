@@ -141,7 +141,7 @@ describe.runIf(hasOpenssl)('peer certificate checks', () => {
       const a = await startPeer('a', { tls: createTlsFiles(ca!.issue('a'), { log: tlsLog }) });
       const dialerTls = createTlsFiles(issue());
       const dialling = { secureContext: () => dialerTls.dialContext() };
-      const b = await startPeer('b', { dialling });
+      const b = await startPeer('b', { dialOptions: dialling });
       // Nothing listens on the URL that a has for b, so b must be the dialer.
       a.transport.setPeers([{ id: 'b', peerUrls: ['https://127.0.0.1:1'] }]);
 
@@ -160,7 +160,9 @@ describe.runIf(hasOpenssl)('peer certificate checks', () => {
   it('reject a client-only certificate from an unknown member ID too', async () => {
     const a = await startPeer('a', { tls: createTlsFiles(ca!.issue('a')) });
     const dialerTls = createTlsFiles(ca!.issue('client', { usage: 'clientAuth' }));
-    const b = await startPeer('b', { dialling: { secureContext: () => dialerTls.dialContext() } });
+    const b = await startPeer('b', {
+      dialOptions: { secureContext: () => dialerTls.dialContext() },
+    });
 
     b.transport.setPeers([{ id: 'a', peerUrls: [a.url] }]);
     const reason = await waitForLogReason(a.log, 'refused a peer');
