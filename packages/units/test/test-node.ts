@@ -41,7 +41,7 @@ export const identityMapping: ProcessMapping = {
   mapEnvironment: (environment) => ({ ...environment }),
   resolveExecutable: (path) =>
     path.startsWith('/missing') ? undefined : { file: path, words: [] },
-  isOwnServer: (path) => path === '/own/server',
+  isOwnServer: (path) => path === '/corral/server',
 };
 
 export function createTestNode(

@@ -30,9 +30,9 @@ umask 0;
 bind($socket, pack_sockaddr_un($name)) or die "$!\\n";
 $| = 1;
 print "\\n";
-my ($wanted, $ready) = ('', '');
-vec($wanted, fileno($_), 1) = 1 for (STDIN, $socket);
-while (select($ready = $wanted, undef, undef, undef) > 0) {
+my ($watched, $ready) = ('', '');
+vec($watched, fileno($_), 1) = 1 for (STDIN, $socket);
+while (select($ready = $watched, undef, undef, undef) > 0) {
   last if vec($ready, fileno(STDIN), 1);
   next unless defined recv($socket, my $text, 65536, 0);
   print unpack('H*', $text), "\\n";

@@ -39,14 +39,14 @@ export function dryRunBoot(
       isActive: (other) =>
         plan.has(other)
           ? isUp(getVerdict(other))
-          : inspectNodeUnit(node, other).kind === 'stand-in',
+          : inspectNodeUnit(node, other).kind === 'placeholder',
     });
     verdicts.set(name, verdict);
     return verdict;
   };
   return [...plan.keys()].flatMap((name): DryRunUnit[] => {
     const verdict = getVerdict(name);
-    if (verdict === undefined || verdict.kind === 'there') return [];
+    if (verdict === undefined || verdict.kind === 'already-active') return [];
     const { warnings = [] } = inspectNodeUnit(node, name);
     if (verdict.kind === 'start') return [{ name, state: 'starts', warnings }];
     const { kind: state, reason } = verdict;
@@ -57,7 +57,7 @@ export function dryRunBoot(
 }
 
 function isUp(verdict: StartVerdict | undefined): boolean {
-  return verdict?.kind === 'start' || verdict?.kind === 'there';
+  return verdict?.kind === 'start' || verdict?.kind === 'already-active';
 }
 
 function verdictToResult(verdict: StartVerdict | undefined): JobResult | undefined {

@@ -24,7 +24,7 @@ export type StartableUnit = Definition & { readonly unit: Unit };
 export type UnitInspection = (
   | StartableUnit
   /** A target without a file, which has nothing to run or wait for. */
-  | { readonly kind: 'stand-in' }
+  | { readonly kind: 'placeholder' }
   | { readonly kind: 'not-found'; readonly reason: string }
   /** `isUnmet` means that the cause is an unmet condition in a user's unit. */
   | { readonly kind: 'skipped'; readonly reason: string; readonly isUnmet?: boolean }
@@ -60,7 +60,7 @@ export function inspectUnit(name: string, context: InspectContext): UnitInspecti
   if (unsupportedReason !== undefined) return { kind: 'skipped', reason: unsupportedReason };
   try {
     const loaded = loadUnit(context.root, name);
-    if (loaded.kind === 'not-found' && name.endsWith('.target')) return { kind: 'stand-in' };
+    if (loaded.kind === 'not-found' && name.endsWith('.target')) return { kind: 'placeholder' };
     if (loaded.kind === 'masked') return { kind: 'skipped', reason: 'it is masked' };
     if (loaded.kind === 'not-found') {
       return { kind: 'not-found', reason: `unit ${name} not found on this node` };

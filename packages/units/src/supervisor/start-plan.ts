@@ -33,7 +33,7 @@ export function planStart(names: readonly string[], node: NodeUnitSource): Plan 
     // Conditions are checked only when the unit starts, which is after its dependencies have started.
     if (
       !isStartable(inspection) &&
-      inspection.kind !== 'stand-in' &&
+      inspection.kind !== 'placeholder' &&
       !hasUnmetCondition(inspection)
     )
       continue;

@@ -76,9 +76,9 @@ export class StartTransaction {
     units.recordInspection(name, inspection.warnings ?? []);
     const verdict = decideStart(node, name, inspection, {
       resultOf: (other) => this.#jobs.get(other)?.result,
-      isActive: (other) => units.isUp(other) || inspectNodeUnit(node, other).kind === 'stand-in',
+      isActive: (other) => units.isUp(other) || inspectNodeUnit(node, other).kind === 'placeholder',
     });
-    if (verdict.kind === 'there') return 'done';
+    if (verdict.kind === 'already-active') return 'done';
     if (verdict.kind === 'skipped') return this.#skip(name, verdict.reason);
     if (verdict.kind === 'failed') {
       return units.reject(name, 'failed', verdict.reason, verdict.result);

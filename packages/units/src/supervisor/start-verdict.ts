@@ -9,7 +9,7 @@ import type { NodeUnitSource } from './start-plan.js';
 
 export type StartVerdict =
   /** A target without a file, so there is nothing to start. */
-  | { readonly kind: 'there' }
+  | { readonly kind: 'already-active' }
   | { readonly kind: 'skipped'; readonly reason: string }
   | {
       readonly kind: 'failed';
@@ -31,7 +31,7 @@ export function decideStart(
   inspection: UnitInspection,
   otherUnits: OtherUnits,
 ): StartVerdict {
-  if (inspection.kind === 'stand-in') return { kind: 'there' };
+  if (inspection.kind === 'placeholder') return { kind: 'already-active' };
   if (inspection.kind === 'failed')
     return { kind: 'failed', reason: inspection.reason, result: 'failed' };
   if (!isStartable(inspection)) return { kind: 'skipped', reason: inspection.reason };

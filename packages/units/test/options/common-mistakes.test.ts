@@ -128,14 +128,14 @@ it('reads UTF-16, BOMs and CRLF, and rejects invalid bytes with their location',
 
 it('fails only the affected unit if its file is a directory or a symlink loop', async () => {
   await using node = nodeWithUnitText(
-    '[Unit]\nWants=folder.service circle.service\n[Service]\nExecStart=/a\n',
+    '[Unit]\nWants=directory.service loop.service\n[Service]\nExecStart=/a\n',
   );
-  mkdirSync(join(node.path, dirname(unitPath), 'folder.service'));
-  symlinkSync('circle.service', join(node.path, dirname(unitPath), 'circle.service'));
+  mkdirSync(join(node.path, dirname(unitPath), 'directory.service'));
+  symlinkSync('loop.service', join(node.path, dirname(unitPath), 'loop.service'));
 
   expect(await node.supervisor.start('a.service')).toBe('done');
-  expect(await node.supervisor.start('folder.service')).toBe('failed');
-  expect(await node.supervisor.start('circle.service')).toBe('failed');
-  expect(node.reasonOf('folder.service')).toMatch(/^folder\.service cannot be read: EISDIR/);
-  expect(node.reasonOf('circle.service')).toMatch(/more than 40 symbolic links$/);
+  expect(await node.supervisor.start('directory.service')).toBe('failed');
+  expect(await node.supervisor.start('loop.service')).toBe('failed');
+  expect(node.reasonOf('directory.service')).toMatch(/^directory\.service cannot be read: EISDIR/);
+  expect(node.reasonOf('loop.service')).toMatch(/more than 40 symbolic links$/);
 });

@@ -70,7 +70,9 @@ it('logs the start, spontaneous exit and stop of a long-running service', async 
 
 it('logs the result and reason when a service cannot start or times out', async () => {
   await using missingProgramNode = nodeWithService('ExecStart=/missing/program');
-  await using slowNode = nodeWithService('Type=notify\nTimeoutStartSec=1\nExecStart=/own/server');
+  await using slowNode = nodeWithService(
+    'Type=notify\nTimeoutStartSec=1\nExecStart=/corral/server',
+  );
 
   await missingProgramNode.supervisor.start('a.service');
   const start = slowNode.supervisor.start('a.service');

@@ -18,7 +18,7 @@ function nodeWithOneshots(units: Readonly<Record<string, string>>): FakeNode {
       `[Unit]\n${text}\n[Service]\nType=oneshot\nExecStart=/${name}\n[Install]\nWantedBy=multi-user.target\n`,
     );
   }
-  node.writeUnit('etcd2.service', '[Service]\nType=notify\nExecStart=/own/server\n');
+  node.writeUnit('etcd2.service', '[Service]\nType=notify\nExecStart=/corral/server\n');
   return node;
 }
 
@@ -49,7 +49,7 @@ describe('cloud-config commands at boot', () => {
       node.processes.exit(`/${name}`, { code });
     }
     await node.clock.advance(0);
-    node.processes.ready('/own/server');
+    node.processes.ready('/corral/server');
     await booted;
 
     expect(snapshots.map((events) => events.at(-1))).toEqual(['start /a', 'start /b', 'start /c']);
@@ -57,7 +57,7 @@ describe('cloud-config commands at boot', () => {
       'start /a',
       'start /b',
       'start /c',
-      'start /own/server',
+      'start /corral/server',
     ]);
   });
 
@@ -68,7 +68,7 @@ describe('cloud-config commands at boot', () => {
     await node.clock.advance(0);
     const eventsBefore = [...node.processes.events];
     const reason = node.reasonOf('a.service');
-    node.processes.ready('/own/server');
+    node.processes.ready('/corral/server');
     await node.clock.advance(0);
     for (const name of ['a', 'b']) {
       node.processes.exit(`/${name}`, {});
@@ -76,7 +76,7 @@ describe('cloud-config commands at boot', () => {
     }
     await booted;
 
-    expect(eventsBefore).toEqual(['start /own/server']);
+    expect(eventsBefore).toEqual(['start /corral/server']);
     expect(reason).toBe('waiting for etcd2.service');
     expect(node.processes.events.slice(1)).toEqual(['start /a', 'start /b']);
   });
@@ -86,7 +86,7 @@ describe('cloud-config commands at boot', () => {
 
     const booted = boot(node, startCommands('etcd2', 'a', 'b'));
     await node.clock.advance(0);
-    node.processes.ready('/own/server');
+    node.processes.ready('/corral/server');
     await node.clock.advance(0);
     const job = node.supervisor.command('start', 'b.service');
     await node.clock.advance(0);
@@ -108,16 +108,16 @@ describe('cloud-config commands at boot', () => {
       { command: 'stop', unit: 'a.service' },
     ]);
     await node.clock.advance(0);
-    node.processes.ready('/own/server');
+    node.processes.ready('/corral/server');
     await booted;
 
-    expect(node.processes.events).toEqual(['start /b', 'start /own/server']);
+    expect(node.processes.events).toEqual(['start /b', 'start /corral/server']);
   });
 });
 
 describe('a boot without options', () => {
   it.each([
-    ['starts etcd if a cloud-config configures it', '20-cloudinit.conf', ['/own/server']],
+    ['starts etcd if a cloud-config configures it', '20-cloudinit.conf', ['/corral/server']],
     ['does not start etcd otherwise', '10-other.conf', []],
   ])('%s', async (_, dropIn, started) => {
     await using node = nodeWithOneshots({});
@@ -125,7 +125,7 @@ describe('a boot without options', () => {
 
     const booted = node.supervisor.boot();
     await node.clock.advance(0);
-    if (started.length > 0) node.processes.ready('/own/server');
+    if (started.length > 0) node.processes.ready('/corral/server');
     await booted;
 
     expect(node.processes.events).toEqual(started.map((path) => `start ${path}`));
@@ -152,14 +152,14 @@ describe('a hanging job', () => {
     await node.clock.advance(9_999);
     const eventsBefore = [...node.processes.events];
     await node.clock.advance(1);
-    node.processes.ready('/own/server');
+    node.processes.ready('/corral/server');
     await node.clock.advance(0);
     node.processes.exit('/later', {});
     await node.clock.advance(10_000);
     await booted;
 
     expect(eventsBefore).toEqual(['start /hangs']);
-    expect(node.processes.events).toEqual(['start /hangs', 'start /own/server', 'start /later']);
+    expect(node.processes.events).toEqual(['start /hangs', 'start /corral/server', 'start /later']);
     expect(node.stateOf('hangs.service')).toBe('activating');
     expect(node.log.lines).toContainEqual(
       expect.objectContaining({ level: 'warn', fields: { unit: 'hangs.service' } }),
@@ -171,7 +171,7 @@ describe('a hanging job', () => {
 
     const booted = boot(node, startCommands('etcd2', 'hangs', 'later'));
     await node.clock.advance(0);
-    node.processes.ready('/own/server');
+    node.processes.ready('/corral/server');
     await node.clock.advance(0);
     await node.supervisor.killAll();
     await booted;

@@ -73,7 +73,7 @@ describe('killAll', () => {
   it.each([
     ['ExecStop=/one\nExecStop=/two', 'stop'],
     ['ExecStopPost=/one', 'stop'],
-    ['ExecStopPost=/one', 'end'],
+    ['ExecStopPost=/one', 'exit'],
   ])("starts no further command of %j after the service's %s", async (lines, phase) => {
     await using node = serviceNode(`ExecStart=/a\n${lines}`);
     node.processes.ignoreSigterm('/a');

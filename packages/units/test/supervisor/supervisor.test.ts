@@ -52,16 +52,16 @@ describe('starting a service', () => {
   });
 
   it("waits for READY=1 from one of Corral's servers", async () => {
-    await using node = serviceNode('Type=notify\nExecStart=/own/server');
+    await using node = serviceNode('Type=notify\nExecStart=/corral/server');
 
     const start = node.supervisor.start('a.service');
     await flushPromises();
     const stateBefore = node.stateOf('a.service');
-    node.processes.ready('/own/server');
+    node.processes.ready('/corral/server');
 
     expect(await start).toBe('done');
     expect([stateBefore, node.stateOf('a.service')]).toEqual(['activating', 'active']);
-    expect(node.processes.environmentOf('/own/server')['CORRAL_HELD_PIPE']).toBe('3');
+    expect(node.processes.environmentOf('/corral/server')['CORRAL_HELD_PIPE']).toBe('3');
   });
 
   it('merges two concurrent starts into one', async () => {
