@@ -13,18 +13,10 @@ export type {
   UnitStatus,
 } from './manager/unit-manager.js';
 export { systemctlUnitManager } from './manager/systemctl.js';
-export {
-  controlSocket,
-  controlVariable,
-  // Former names of the two exports above.
-  controlSocket as doorInside,
-  controlVariable as doorVariable,
-  localUnitManager,
-} from './control/open-control.js';
+export { controlSocket, controlVariable, localUnitManager } from './control/open-control.js';
 export { openUnitFiles } from './files/unit-file-commands.js';
 export { openUnitLogs } from './control/unit-logs.js';
-export { serveControl, serveControl as serveDoor } from './control/serve-control.js';
-export type { CallServer as ServedDoor } from '@corral/kit';
+export { serveControl } from './control/serve-control.js';
 export { lastLine, runProgram } from './processes/run-program.js';
 export type { ProgramResult, ProgramRunner } from './processes/run-program.js';
 export type { UnitState } from './services/service-state.js';
@@ -75,7 +67,19 @@ export {
 export {
   /** @deprecated Use `localUnitManager`. */
   localUnitManager as unitsOfThisNode,
+  /** @deprecated Use `controlSocket`. */
+  controlSocket as doorInside,
+  /** @deprecated Use `controlVariable`. */
+  controlVariable as doorVariable,
 } from './control/open-control.js';
+export {
+  /** @deprecated Use `serveControl`. */
+  serveControl as serveDoor,
+} from './control/serve-control.js';
+export type {
+  /** @deprecated Use `CallServer` from `@corral/kit`. */
+  CallServer as ServedDoor,
+} from '@corral/kit';
 export {
   /** @deprecated Use `openUnitFiles`. */
   openUnitFiles as filesBelow,
