@@ -2,6 +2,7 @@
 // desired units to decide what to do.
 import type { Job, StartRequest } from '../model/snapshot.js';
 
+/** The field names appear in the JSON that fleetd prints on SIGUSR1. */
 export type KnownUnit = {
   /** The job as it was loaded. Undefined for a unit left behind by an earlier agent. */
   readonly job: Job | undefined;

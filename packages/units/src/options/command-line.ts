@@ -10,6 +10,7 @@ export type ExecLine = {
   readonly path: string;
   /** Set by the "@" prefix. The name that the process sees as its argv[0]. */
   readonly argv0: string | undefined;
+  /** The program's arguments, before expansion. */
   readonly words: readonly string[];
 };
 

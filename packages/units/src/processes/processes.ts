@@ -13,6 +13,7 @@ import type { ListedProcess, ProgramIds } from './process-table.js';
 
 export type ProcessRequest = {
   readonly file: string;
+  /** The program's arguments. */
   readonly words: readonly string[];
   readonly argv0: string | undefined;
   readonly environment: Readonly<Record<string, string>>;
