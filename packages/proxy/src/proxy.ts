@@ -19,7 +19,7 @@ import {
   unbracketHost,
 } from '@corral/kit';
 import type { Clock, DialOptions, Logger, Prng, TlsFiles } from '@corral/kit';
-import { readBody } from '@corral/server-kit';
+import { parseListenAddress, readBody } from '@corral/server-kit';
 import { NodeClient, FastPathClient } from './client.js';
 import type { Client, FastPathService } from './client.js';
 import { MemberDirectory, ProxyError } from './member-directory.js';
@@ -264,24 +264,23 @@ function listen(
   handle: (request: IncomingMessage, response: ServerResponse) => void,
   { tls, mode }: ProxyOptions,
 ): Promise<Server> {
-  const { hostname, port } = new URL(url.replace(/^https?:/, 'ws:'));
+  const { host, port, secure } = parseListenAddress(url);
   // Like Go's server, never close idle connections. A client that sends a write just as its
   // connection closes cannot know the outcome.
   const limits = { maxHeaderSize: headBytesMax, requestTimeout: 0, keepAliveTimeout: 0 };
-  const server = url.startsWith('https:')
+  const server = secure
     ? createHttpsServer({ ...limits, ...alpnOptionsByMode[mode], noDelay: true }, handle, tls)
     : createServer({ ...limits, noDelay: true }, handle);
   return new Promise((resolve, reject) => {
     server.once('error', (error) => {
       const isInUse = systemErrorCode(error) === 'EADDRINUSE';
       const reason = isInUse ? 'bind: address already in use' : error.message;
-      const hostPort = `${hostname}:${port}`;
+      const hostPort = `${bracketHost(host)}:${port}`;
       reject(
         new ProxyError('E_PROXY_LISTEN', `listen tcp ${hostPort}: ${reason}`, { cause: error }),
       );
     });
-    const address = { host: unbracketHost(hostname), port: Number(port) };
-    server.listen({ ...address, backlog: listenBacklog }, () => {
+    server.listen({ host, port, backlog: listenBacklog }, () => {
       server.removeAllListeners('error');
       resolve(server);
     });

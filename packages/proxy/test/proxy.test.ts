@@ -375,6 +375,16 @@ describe('lifecycle', () => {
     await expect(sendRequest(unusedUrl, '/')).rejects.toThrow('ECONNREFUSED');
   });
 
+  it('binds port 80 instead of an ephemeral port when the listen URL names it', async () => {
+    // Binding may be forbidden or the port in use, in which case the error names the address.
+    const outcome = await startTestProxy({ listenClientUrls: ['http://127.0.0.1:80'] }).then(
+      ({ url }) => url,
+      String,
+    );
+
+    expect(outcome).toMatch(/127\.0\.0\.1:80\b/);
+  });
+
   it('finishes requests in flight on close(), then aborts long polls', async () => {
     let respond = (): void => undefined;
     const upstream = await startMember((response, { url }) => {
