@@ -91,7 +91,6 @@ describe('forwarding a request', () => {
   });
 
   it('rejects a request that has looped back to the same proxy', async () => {
-    const { url: emptyProxyUrl, proxy } = await startProxyFor([]);
     const viaHeaders: string[] = [];
     const loopingMember = await startMember((response, { headers }) => {
       viaHeaders.push(headers.via ?? '');
@@ -105,7 +104,6 @@ describe('forwarding a request', () => {
 
     const result = await sendRequest(url, '/v2/keys/a');
 
-    expect([emptyProxyUrl, proxy.endpoints().length]).toEqual([emptyProxyUrl, 0]);
     expect([result.status, viaHeaders.length]).toEqual([502, 1]);
     expect(result.text).toContain('forwarding loop');
   });
