@@ -210,7 +210,7 @@ export class Connection {
     if (increment === 0) throw protocolError('WINDOW_UPDATE with an increment of 0');
     this.#sender.window += increment;
     if (this.#sender.window > windowMax) {
-      throw new ConnectionError(http2Error.flowControl, 'too large a window');
+      throw new ConnectionError(http2Error.flowControl, 'the flow-control window is too large');
     }
   }
 
@@ -229,12 +229,12 @@ export class Connection {
       if (name === settingId.initialWindowSize) window = value;
       else if (name === settingId.headerTableSize) this.#sender.setPeerTableSize(value);
       else if (name === settingId.maxFrameSize && (value < frameBytesMax || value >= 2 ** 24)) {
-        throw protocolError(`frames of ${value} bytes`);
+        throw protocolError(`an invalid maximum frame size of ${value} bytes`);
       }
     }
     // If one frame sets the window several times, only the last value matters.
     if (window !== undefined && window > windowMax) {
-      throw new ConnectionError(http2Error.flowControl, 'too large a window');
+      throw new ConnectionError(http2Error.flowControl, 'the flow-control window is too large');
     }
     if (window !== undefined) this.#streams.setInitialWindow(window);
     this.#sender.sendControlFrame(settingsAck);

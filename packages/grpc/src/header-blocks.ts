@@ -53,7 +53,7 @@ export class HeaderBlocks {
     partial.fragments.push(Buffer.from(fragment));
     partial.bytes += fragment.length;
     if (partial.bytes > headerListBytesMax || partial.fragments.length > continuationsMax) {
-      throw new ConnectionError(http2Error.enhanceYourCalm, 'too large a header block');
+      throw new ConnectionError(http2Error.enhanceYourCalm, 'the header block is too large');
     }
     if (!isLast) return undefined;
     this.#partial = undefined;

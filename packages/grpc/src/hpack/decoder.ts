@@ -55,13 +55,14 @@ export class HpackDecoder {
     while (this.#offset < end) {
       const first = bytes[this.#offset] ?? 0;
       if ((first & 0xe0) === 0x20) {
-        if (fields.length > 0) throw new HpackError('a table size in the middle of a block');
+        if (fields.length > 0) throw new HpackError('a table size update in the middle of a block');
         this.#resize(this.#readInteger(0x1f));
         continue;
       }
       const field = this.#readField(first);
       listBytes += fieldSize(field);
-      if (listBytes > this.#listBytesMax) throw new HpackError('a header list too large', true);
+      if (listBytes > this.#listBytesMax)
+        throw new HpackError('the header list is too large', true);
       fields.push(field);
     }
     return fields;
@@ -98,24 +99,25 @@ export class HpackDecoder {
     if (first < mask) return first;
     let value = mask;
     for (let shift = 0; shift <= 21; shift += 7) {
-      if (this.#offset >= this.#end) throw new HpackError('a header block that ends in a number');
+      if (this.#offset >= this.#end)
+        throw new HpackError('the header block ends inside an integer');
       const byte = this.#block[this.#offset++] ?? 0;
       value += (byte & 0x7f) << shift;
       if (byte < 0x80) return value;
     }
-    throw new HpackError('a number too large in a header block');
+    throw new HpackError('an integer in the header block is too large');
   }
 
   #readString(): string {
-    if (this.#offset >= this.#end) throw new HpackError('a header block that ends before a text');
+    if (this.#offset >= this.#end) throw new HpackError('the header block ends before a string');
     const isHuffman = (this.#block[this.#offset] ?? 0) >= 0x80;
     const length = this.#readInteger(0x7f);
     const start = this.#offset;
     this.#offset = start + length;
-    if (this.#offset > this.#end) throw new HpackError('a header block that ends in a text');
+    if (this.#offset > this.#end) throw new HpackError('the header block ends inside a string');
     if (!isHuffman) return this.#block.toString('latin1', start, this.#offset);
     const text = decodeHuffman(this.#block, start, this.#offset);
-    if (text === undefined) throw new HpackError('a header text with a wrong Huffman code');
+    if (text === undefined) throw new HpackError('a header string has an invalid Huffman code');
     return text;
   }
 
@@ -127,7 +129,8 @@ export class HpackDecoder {
   }
 
   #resize(bytesMax: number): void {
-    if (bytesMax > this.#tableBytesMax) throw new HpackError('a header table too large');
+    if (bytesMax > this.#tableBytesMax)
+      throw new HpackError('the header table size exceeds the limit');
     this.changes += 1;
     this.#tableCapacity = bytesMax;
     this.#evict();

@@ -76,12 +76,12 @@ it('counts a change only for a block that modifies the table', () => {
 it.each([
   ['index 0', '80', 'no header field has index 0'],
   ['an index beyond the table', 'be', 'no header field has index 62'],
-  ['an overlong integer', 'ffffffffffffffff', 'a number too large'],
-  ['a truncated integer', 'ff80', 'ends in a number'],
-  ['a truncated string', '0001', 'ends in a text'],
-  ['a missing string', '00', 'ends before a text'],
-  ['an invalid code', '0081ff', 'wrong Huffman code'],
-  ['a table above the limit', '3fe21f', 'a header table too large'],
+  ['an overlong integer', 'ffffffffffffffff', 'integer in the header block is too large'],
+  ['a truncated integer', 'ff80', 'ends inside an integer'],
+  ['a truncated string', '0001', 'ends inside a string'],
+  ['a missing string', '00', 'ends before a string'],
+  ['an invalid Huffman code', '0081ff', 'invalid Huffman code'],
+  ['a table above the limit', '3fe21f', 'the header table size exceeds the limit'],
   ['a table size update after a field', '8220', 'in the middle'],
 ])('rejects %s', (_label, hex, message) => {
   expect(() => decodeHex(new HpackDecoder(generousLimits), hex)).toThrow(message);
