@@ -1,5 +1,5 @@
-// Processor time of the built server for one small unary call, beside Node's own HTTP/2 server. Needs h2load
-// of Debian's nghttp2-client. Run after the build:
+// Measures the CPU time per small unary call, for this server and for Node's own HTTP/2 server.
+// Requires h2load, from Debian's nghttp2-client. Build first, then run:
 //   node packages/grpc/bench/grpc-bench.js
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
@@ -14,52 +14,55 @@ import { serveGrpc } from '../dist/index.js';
 
 const calls = 100_000;
 const runs = 7;
-const answer = Buffer.alloc(67, 'a');
+const response = Buffer.alloc(67, 'a');
 const services = new Map([
-  ['/s.S/AtOnce', { unary: () => answer }],
-  ['/s.S/Later', { unary: () => Promise.resolve(answer) }],
+  ['/s.S/AtOnce', { unary: () => response }],
+  ['/s.S/Later', { unary: () => Promise.resolve(response) }],
 ]);
-const folder = mkdtempSync(join(tmpdir(), 'grpc-bench-'));
-const request = join(folder, 'request');
+const dir = mkdtempSync(join(tmpdir(), 'grpc-bench-'));
+const request = join(dir, 'request');
 writeFileSync(request, Buffer.from('00000000050a03666f6f', 'hex'));
 
-const own = createServer((socket) => {
-  socket.once('data', (first) => {
+const corralServer = createServer((socket) => {
+  socket.once('data', (firstBytes) => {
     socket.pause();
-    serveGrpc(socket, first, { services, clock: systemClock, onError: console.error });
+    serveGrpc(socket, firstBytes, { services, clock: systemClock, onError: console.error });
   });
 });
-const framed = Buffer.concat([Buffer.from([0, 0, 0, 0, answer.length]), answer]);
-const nodes = createHttp2Server().on('stream', (stream) => {
+const framedResponse = Buffer.concat([Buffer.from([0, 0, 0, 0, response.length]), response]);
+const nodeServer = createHttp2Server().on('stream', (stream) => {
   stream.resume();
   stream.respond({ ':status': 200, 'content-type': 'application/grpc' }, { waitForTrailers: true });
   stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': '0' }));
-  stream.end(framed);
+  stream.end(framedResponse);
 });
 
 try {
-  await measure('node:http2', nodes, '/s.S/AtOnce');
-  await measure('ours, answered at once', own, '/s.S/AtOnce');
-  await measure('ours, answered by a promise', own, '/s.S/Later');
+  await measure('node:http2', nodeServer, '/s.S/AtOnce');
+  await measure('corral, synchronous method', corralServer, '/s.S/AtOnce');
+  await measure('corral, asynchronous method', corralServer, '/s.S/Later');
 } finally {
-  rmSync(folder, { recursive: true });
+  rmSync(dir, { recursive: true });
   process.exit();
 }
 
 async function measure(name, server, path) {
   if (!server.listening) await once(server.listen(0, '127.0.0.1'), 'listening');
   const url = `http://127.0.0.1:${server.address().port}${path}`;
-  const headers = ['content-type: application/grpc', 'te: trailers'].flatMap((one) => ['-H', one]);
-  const load = ['-n', String(calls), '-c', '4', '-m', '16', '-d', request, ...headers, url];
+  const headers = ['content-type: application/grpc', 'te: trailers'].flatMap((header) => [
+    '-H',
+    header,
+  ]);
+  const args = ['-n', String(calls), '-c', '4', '-m', '16', '-d', request, ...headers, url];
   const micros = [];
   for (let run = 0; run < runs; run += 1) {
     const before = process.cpuUsage();
-    const { stdout } = await promisify(execFile)('h2load', load);
+    const { stdout } = await promisify(execFile)('h2load', args);
     const { user, system } = process.cpuUsage(before);
     if (!stdout.includes(`${calls} succeeded`)) throw new Error(stdout);
     micros.push((user + system) / calls);
   }
   micros.sort((a, b) => a - b);
-  const [best, median] = [micros[0], micros[(runs - 1) / 2]].map((one) => one.toFixed(1));
-  console.log(`${name}: ${median} µs of CPU a call, best ${best}`);
+  const [best, median] = [micros[0], micros[(runs - 1) / 2]].map((value) => value.toFixed(1));
+  console.log(`${name}: ${median} µs of CPU per call, best ${best}`);
 }

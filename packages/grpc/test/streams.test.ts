@@ -271,7 +271,7 @@ it('ends only the stream whose callback throws', async () => {
     'grpc-status': '13',
   });
   expect(server.errors).toEqual([new TypeError('a bug')]);
-  expect(notifications).toEqual(['canceled', 'told']);
+  expect(notifications).toEqual(['canceled', 'canceled']);
 });
 
 it('withholds window updates for requests until the client reads its responses', async () => {

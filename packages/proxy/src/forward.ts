@@ -86,7 +86,7 @@ export async function forward(
     if (attempt.kind === 'failed' && attempt.stale && isSafeToRetry && !client.isDisconnected) {
       attempt = await tryEndpoint(exchange, members.acquire(url, false));
     }
-    if (attempt.kind === 'answered') return;
+    if (attempt.kind === 'responded') return;
     if (client.isDisconnected) {
       logger.info('proxy: a client closed request prematurely', { path: pathForLog(request.url) });
       return;
@@ -135,7 +135,7 @@ type Exchange = {
 };
 
 type Attempt =
-  | { readonly kind: 'answered' }
+  | { readonly kind: 'responded' }
   | {
       readonly kind: 'failed';
       /** Whether any bytes of the request may have been sent. */
@@ -172,7 +172,7 @@ function tryEndpoint(exchange: Exchange, connection: MemberConnection): Promise<
       }
       if (!client.write(chunk, resume) && !isLast) connection.pause();
       // Resolve as soon as a watch has started, so that shutdown does not wait for it to end.
-      if (isLast || (hasResponseStarted && timeoutMs === undefined)) resolve({ kind: 'answered' });
+      if (isLast || (hasResponseStarted && timeoutMs === undefined)) resolve({ kind: 'responded' });
     };
     const onAbort = (reason: string, isStale: boolean): void => {
       timer?.cancel();
@@ -182,7 +182,7 @@ function tryEndpoint(exchange: Exchange, connection: MemberConnection): Promise<
         return;
       }
       client.abort();
-      resolve({ kind: 'answered' });
+      resolve({ kind: 'responded' });
     };
     const listener: ResponseListener = { onChunk, onAbort };
     connection.send(listener, request.method, wireRequest);

@@ -14,9 +14,9 @@ const probeTimeoutMs = 1_000;
 const probeIntervalMs = 500;
 
 type ProbeResult =
-  | { readonly kind: 'serves'; readonly connection: MemberConnection }
+  | { readonly kind: 'serving'; readonly connection: MemberConnection }
   /** Includes a member that does not respond, because a real etcd also holds the probe request. */
-  | { readonly kind: 'holds'; readonly probedAt: number }
+  | { readonly kind: 'holding'; readonly probedAt: number }
   /** The member is not marked here. The forwarded request fails too, and marks the endpoint. */
   | { readonly kind: 'unreachable' };
 
@@ -44,12 +44,12 @@ export class MemberProber {
     const probes: Promise<void>[] = [];
     for (const url of urls) {
       const result = this.#results.get(url);
-      if (result?.kind === 'holds') {
+      if (result?.kind === 'holding') {
         if (now - result.probedAt >= probeIntervalMs) void this.#probe(url);
       } else if (!this.#isServing(url)) probes.push(this.#probe(url));
     }
     await Promise.all(probes);
-    const isHolding = (url: string): boolean => this.#results.get(url)?.kind === 'holds';
+    const isHolding = (url: string): boolean => this.#results.get(url)?.kind === 'holding';
     return [...urls.filter((url) => !isHolding(url)), ...urls.filter(isHolding)];
   }
 
@@ -59,7 +59,7 @@ export class MemberProber {
 
   #isServing(url: string): boolean {
     const result = this.#results.get(url);
-    return result?.kind === 'serves' && result.connection.isAlive;
+    return result?.kind === 'serving' && result.connection.isAlive;
   }
 
   /** Concurrent callers share one probe. */
@@ -79,7 +79,7 @@ export class MemberProber {
     const connection = this.#connections.acquire(url, true);
     return new Promise((resolve) => {
       const timeout = clock.setTimer(probeTimeoutMs, () => {
-        resolve({ kind: 'holds', probedAt: clock.now() });
+        resolve({ kind: 'holding', probedAt: clock.now() });
         connection.close('the probe timed out');
       });
       let text = '';
@@ -90,7 +90,9 @@ export class MemberProber {
           timeout.cancel();
           const isHolding = parseMemberProbe(text)?.serves === false;
           resolve(
-            isHolding ? { kind: 'holds', probedAt: clock.now() } : { kind: 'serves', connection },
+            isHolding
+              ? { kind: 'holding', probedAt: clock.now() }
+              : { kind: 'serving', connection },
           );
         },
         onAbort() {

@@ -137,11 +137,11 @@ describe('fast path', () => {
     expect(bytes).toBeGreaterThan(mebibytes * 1024 * 1024);
   });
 
-  it('answers pipelined requests in order', async () => {
+  it('responses pipelined requests in order', async () => {
     let calls = 0;
     const upstream = await startMember((response) => {
       calls += 1;
-      const body = `answer ${calls};`;
+      const body = `response ${calls};`;
       setImmediate(() => response.end(body));
     });
     const { url } = await startProxyFor([upstream.url]);
@@ -151,9 +151,9 @@ describe('fast path', () => {
     await waitUntil(() => upstream.requests.length === 1);
     client.send('GET', '/v2/keys/b');
     client.send('GET', '/v2/keys/c');
-    const text = await client.readUntil('answer 3;');
+    const text = await client.readUntil('response 3;');
 
-    expect(text.match(/answer \d/g)).toEqual(['answer 1', 'answer 2', 'answer 3']);
+    expect(text.match(/response \d/g)).toEqual(['response 1', 'response 2', 'response 3']);
     expect(upstream.requests.map((recorded) => recorded.url)).toEqual(
       ['a', 'b', 'c'].map((k) => `/v2/keys/${k}`),
     );
@@ -226,14 +226,14 @@ describe('fast path failures', () => {
 });
 
 it('adds one Via entry for each proxy in a chain', async () => {
-  const upstream = await startNamedMember('answer');
+  const upstream = await startNamedMember('response');
   const innerProxy = await startProxyFor([upstream.url]);
   const outerProxy = await startProxyFor([innerProxy.url], { prng: seededPrng(2) });
 
   for (const { url } of [outerProxy, innerProxy, outerProxy]) {
     const client = new RawClient(url);
     client.send('GET');
-    await client.readUntil('answer');
+    await client.readUntil('response');
   }
 
   // The outer proxy's probe is forwarded too, so filter it out.
@@ -243,12 +243,12 @@ it('adds one Via entry for each proxy in a chain', async () => {
 });
 
 it('forwards a read and rejects a write on the same connection in readonly mode', async () => {
-  const upstream = await startNamedMember('answer');
+  const upstream = await startNamedMember('response');
   const { url } = await startProxyFor([upstream.url], { mode: 'readonly' });
   const client = new RawClient(url);
 
   client.send('GET');
-  await client.readUntil('answer');
+  await client.readUntil('response');
   client.send('PUT');
   const rejection = await client.readUntil('\r\n\r\n');
 

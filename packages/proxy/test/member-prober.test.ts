@@ -22,7 +22,7 @@ async function startProbedMember(name: string, serves: boolean | 'silent', port 
   };
   const respond = (socket: Socket): void =>
     void socket.on('data', () => socket.write(okResponse(name)));
-  return { state, ...(await startRawMember(respond, { port, probed: respondToProbe })) };
+  return { state, ...(await startRawMember(respond, { port, respondToProbe })) };
 }
 
 /** Sends four requests in a row, and returns the names of the members that responded. */

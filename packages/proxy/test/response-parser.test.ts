@@ -4,13 +4,13 @@ import { describe, expect, it } from 'vitest';
 import { ResponseParser } from '../src/response-parser.js';
 
 const responses = {
-  counted: ['HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nhello', 'hello'],
-  'behind interim ones': [
+  'with Content-Length': ['HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nhello', 'hello'],
+  'after interim responses': [
     'HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 103 Early Hints\r\nLink: x\r\n\r\nHTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nhi',
     'hi',
   ],
   empty: ['HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n', ''],
-  'without content': ['HTTP/1.1 204 No Content\r\n\r\n', ''],
+  '204 No Content': ['HTTP/1.1 204 No Content\r\n\r\n', ''],
   chunked: [
     'HTTP/1.1 201 Created\r\nTransfer-Encoding: chunked\r\n\r\n' +
       '5\r\nhello\r\n0c;x=y\r\n, \r\n0\r\n\r\nyou\r\n0\r\nX-Trailer: 1\r\n\r\n',

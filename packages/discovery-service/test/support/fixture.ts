@@ -7,7 +7,7 @@ import type { AddressInfo, Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { randomPrng, silentLogger, systemClock } from '@corral/kit';
-import { rawFetch as askUrl } from '@corral/kit/testing';
+import { rawFetch } from '@corral/kit/testing';
 import type { RawResponse } from '@corral/kit/testing';
 import { onTestFinished } from 'vitest';
 import { startDiscoveryService } from '../../src/server.js';
@@ -72,7 +72,7 @@ export function sendRequest(
 ): Promise<RawResponse> {
   const formHeaders = { 'Content-Type': 'application/x-www-form-urlencoded' };
   const headers = { ...(options.body === undefined ? {} : formHeaders), ...options.headers };
-  return askUrl(url, { ...options, path, headers });
+  return rawFetch(url, { ...options, path, headers });
 }
 
 /** Resolves as soon as the response head arrives. */

@@ -98,17 +98,17 @@ test('runs the bundle in strict mode, like an ES module', () => {
 });
 
 test('gives a module its original location and supports dynamic imports', async () => {
-  writeFixture('late.mjs', 'export default 7;');
+  writeFixture('lazy.mjs', 'export default 7;');
   const lines = [
     "const { url, dirname } = metaOfBundled('../lib/a.js');",
-    `const late = importBundled(new URL('../${basename(dir)}/late.mjs', url).href);`,
-    'globalThis.bundledTest = { dirname, late };',
+    `const imported = importBundled(new URL('../${basename(dir)}/lazy.mjs', url).href);`,
+    'globalThis.bundledTest = { dirname, imported };',
   ];
   writeFixture('main.cjs', wrapBundleCode(lines.join('\n')));
 
   loadBundle()?.run();
 
-  const { dirname, late: imported } = programResult() as { dirname: string; late: Promise<object> };
+  const { dirname, imported } = programResult() as { dirname: string; imported: Promise<object> };
   expect(dirname).toBe(join(dir, '../lib/'));
   expect(await imported).toMatchObject({ default: 7 });
 });

@@ -36,7 +36,7 @@ async function readFirstChunk(stream: Readable): Promise<string> {
 }
 
 it('reports READY=1 only once when ready() is called twice', async () => {
-  const child = startChild(`owner.ready(); owner.ready(); console.log('told');`);
+  const child = startChild(`owner.ready(); owner.ready(); console.log('done');`);
   const pipe = child.stdio[3] as Duplex;
   let received = '';
   pipe.on('data', (chunk: Buffer) => (received += chunk.toString('utf8')));
@@ -45,7 +45,7 @@ it('reports READY=1 only once when ready() is called twice', async () => {
   child.kill('SIGKILL');
   await once(pipe, 'close');
 
-  expect([output, received]).toEqual(['told\n', 'READY=1\n']);
+  expect([output, received]).toEqual(['done\n', 'READY=1\n']);
 });
 
 it.each([
@@ -95,7 +95,7 @@ it('throws with a remedy if the announced pipe does not exist', () => {
 it('calls systemd-notify when NOTIFY_SOCKET is set', async () => {
   const dir = mkdtempSync(join(tmpdir(), 'corral-notify-'));
   onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
-  const argsFile = join(dir, 'said');
+  const argsFile = join(dir, 'args');
   writeFileSync(
     join(dir, 'systemd-notify'),
     `#!/bin/sh\necho "$@" >${argsFile}.new\nmv ${argsFile}.new ${argsFile}\n`,

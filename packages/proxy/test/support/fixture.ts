@@ -117,7 +117,7 @@ export const startNamedMember = (name: string, port = 0): Promise<FakeServer> =>
 /** Starts a fake member that gets raw sockets instead of HTTP requests. */
 export const startRawMember = (
   onConnection: (socket: Socket) => void,
-  { port = 0, probed: respondToProbe = probeNotFound } = {},
+  { port = 0, respondToProbe = probeNotFound } = {},
 ): Promise<FakeServer> => startFakeServer(onConnection, [], port, respondToProbe);
 
 /** Starts a fake peer port that reports `members()` as its cluster. */
