@@ -101,7 +101,7 @@ export class RaftChecker {
     if (last !== undefined) {
       const matches = this.#prefixes.get(entryKey(last.index, last.term)) === chain[last.index];
       const invariant = 'a restart finds the log as it was';
-      this.#expect(matches, invariant, () => `${id} has another entry ${last.index}`);
+      this.#expect(matches, invariant, () => `${id} has a different entry at ${last.index}`);
     }
     const commit = Math.max(hardState.commit, snapshot?.index ?? 0);
     const keepsCommitted = chain[commit] === this.committed[commit]?.chain;
@@ -198,7 +198,7 @@ export class RaftChecker {
       this.#expect(
         hasNewerTerm || isVoteDurable,
         invariant,
-        () => `${id} asks for votes in term ${term}`,
+        () => `${id} requests votes in term ${term}`,
       );
     } else if (message.kind === 'append') {
       this.#expect(hardState.term >= term, invariant, () => `${id} leads in term ${term}`);
@@ -212,7 +212,7 @@ export class RaftChecker {
       this.#expect(
         hasNewerTerm || isEntryDurable,
         invariant,
-        () => `${id} says that it has ${message.index}`,
+        () => `${id} acknowledges ${message.index}`,
       );
       if (view.term === term) this.#checkAcknowledgement(view, message);
     } else if (message.kind === 'snapshot') {
@@ -234,7 +234,7 @@ export class RaftChecker {
     const invariant = 'an acknowledgement is true';
     this.#expect(matches, invariant, () => {
       const leader = this.#leaders.get(term);
-      return `${view.id} acknowledges ${index} to ${leader}, whose log of term ${term} is another`;
+      return `${view.id} acknowledges ${index} to ${leader}, whose log of term ${term} differs`;
     });
   }
 
@@ -255,7 +255,7 @@ export class RaftChecker {
     this.#expect(
       hasQuorum,
       invariant,
-      () => `${id} begins term ${term} after ${grantors.size} pre-votes`,
+      () => `${id} starts term ${term} after ${grantors.size} pre-votes`,
     );
   }
 
@@ -264,7 +264,7 @@ export class RaftChecker {
     this.#expect(
       index === view.applied + 1,
       'entries are applied in order',
-      () => `${id} applies ${index} behind ${view.applied}`,
+      () => `${id} applies ${index} after ${view.applied}`,
     );
     this.#expect(
       durable.holds(index, term),
@@ -338,7 +338,7 @@ export class RaftChecker {
       return;
     }
     const matches = leaderHash === this.committed[index]?.chain;
-    this.#expect(matches, invariant, () => `${view.id} leads with another entry at ${index}`);
+    this.#expect(matches, invariant, () => `${view.id} leads with a different entry at ${index}`);
   }
 
   #checkCommit(view: MemberView, core: RaftNode): void {
@@ -354,7 +354,11 @@ export class RaftChecker {
     }
     if (isFirstToCommit) this.#checkQuorum(view, commit);
     const matches = chain[commit] === this.committed[commit]?.chain;
-    this.#expect(matches, 'state machine safety', () => `${id} commits another entry at ${commit}`);
+    this.#expect(
+      matches,
+      'state machine safety',
+      () => `${id} commits a different entry at ${commit}`,
+    );
     view.commit = commit;
     const last = view.changes.findLast((index) => index <= commit);
     if (last === undefined) return;
@@ -385,7 +389,7 @@ export class RaftChecker {
     const invariant = 'more than half of the voters have what is committed';
     this.#expect(hasQuorum, invariant, () => {
       const voters = voterSets.at(-1) ?? [];
-      return `${id} commits ${index}; of ${voters.join(' ')} have it: ${voters.filter(hasEntry).join(' ')}`;
+      return `${id} commits ${index}; voters: ${voters.join(' ')}; voters with the entry: ${voters.filter(hasEntry).join(' ')}`;
     });
   }
 }

@@ -11,7 +11,7 @@ export class Args {
 
   positional(position: number): string {
     const arg = this.positionals[position];
-    if (arg === undefined) throw new Error(`word ${position + 1} is missing`);
+    if (arg === undefined) throw new Error(`argument ${position + 1} is missing`);
     return arg;
   }
 

@@ -30,7 +30,7 @@ function formatBody(message: Message): string {
     case 'appendReply':
       return message.accepted
         ? `accepted term ${term} up to ${message.index}`
-        : `refused term ${term} at ${message.index}, look at ${message.hintIndex}/${message.hintTerm}`;
+        : `rejected term ${term} at ${message.index}, hint ${message.hintIndex}/${message.hintTerm}`;
     case 'heartbeat':
       return `heartbeat term ${term} commit ${message.commit}${formatRound(message.readRound)}`;
     case 'heartbeatReply':
@@ -38,7 +38,7 @@ function formatBody(message: Message): string {
     case 'snapshot':
       return `snapshot term ${term} of ${message.meta.index}/${message.meta.term}`;
     case 'timeoutNow':
-      return `lead now term ${term}`;
+      return `timeout now term ${term}`;
     default:
       return message satisfies never;
   }
@@ -53,7 +53,7 @@ export function formatReady(ready: Ready): readonly string[] {
   const { hardState, entries, snapshot, soft, wake, committed } = ready;
   const lines: string[] = [];
   if (soft !== undefined) {
-    const leader = soft.leader === undefined ? 'nobody leads' : `${soft.leader} leads`;
+    const leader = soft.leader === undefined ? 'no leader' : `${soft.leader} leads`;
     lines.push(`is ${soft.role} in term ${soft.term}, ${leader}`);
   }
   const saves: string[] = [];
@@ -69,8 +69,8 @@ export function formatReady(ready: Ready): readonly string[] {
   if (entries.length > 0) saves.push(entries.map(formatEntry).join(' '));
   if (saves.length > 0) lines.push(`${ready.mustSync ? 'saves' : 'notes'} ${saves.join(', ')}`);
   if (committed.length > 0) lines.push(`applies ${committed.map(formatEntry).join(' ')}`);
-  for (const { id, index } of ready.reads) lines.push(`answers read ${id} at ${index}`);
+  for (const { id, index } of ready.reads) lines.push(`confirms read ${id} at ${index}`);
   for (const { id } of ready.failedReads) lines.push(`fails read ${id}`);
-  if (wake !== undefined) lines.push(`wants to be woken in ${wake.afterMs} ms`);
+  if (wake !== undefined) lines.push(`requests a wake-up in ${wake.afterMs} ms`);
   return lines;
 }

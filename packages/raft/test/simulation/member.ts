@@ -136,7 +136,7 @@ export class Member {
   propose(id: number, data: Uint8Array): void {
     this.input((core) => {
       const result = core.propose(data);
-      if (!result.ok) this.#sim.verdicts.count(`refused: ${result.reason}`);
+      if (!result.ok) this.#sim.verdicts.count(`rejected: ${result.reason}`);
       else this.pendingProposals.set(result.index, { term: result.term, id });
     });
   }
@@ -194,7 +194,7 @@ export class Member {
     while (this.core?.hasReady() === true) {
       readyCount += 1;
       if (readyCount > 10_000)
-        throw new Violation('the host gets rest', `${this.id} is never ready`);
+        throw new Violation('Ready processing terminates', `${this.id} keeps producing Readys`);
       this.#handleReady(this.core, this.core.ready());
     }
   }
@@ -215,12 +215,12 @@ export class Member {
       verdicts.expect(
         index >= minIndex,
         invariant,
-        () => `${this.id}: ${index}, ${minIndex} was answered`,
+        () => `${this.id} reads at ${index} after ${minIndex} was applied`,
       );
     }
     for (const { id } of ready.failedReads) {
       const wasPending = this.pendingReads.delete(id);
-      verdicts.expect(wasPending, 'a read ends once', () => `${this.id}: read ${id}`);
+      verdicts.expect(wasPending, 'a read finishes only once', () => `${this.id}: read ${id}`);
     }
     if (ready.wake !== undefined) this.#scheduleWake(ready.wake.afterMs, ready.wake.token);
     if (!isSaved) return;
@@ -277,7 +277,7 @@ export class Member {
 
   #restore(meta: SnapshotMeta): StoredSnapshot {
     const snapshot = this.#snapshots.get(meta.index);
-    if (snapshot === undefined) throw new Violation('snapshots come with bytes', this.id);
+    if (snapshot === undefined) throw new Violation('an installed snapshot has its data', this.id);
     this.#setState(meta.index, snapshot.state);
     this.#voters = new Set(meta.voters);
     this.#learners = new Set(meta.learners ?? []);
@@ -290,7 +290,7 @@ export class Member {
     const { checker, verdicts } = this.#sim;
     const matches = checker.committed[index]?.chain === state;
     const invariant = 'state machine safety';
-    verdicts.expect(matches, invariant, () => `${this.id} has another state at ${index}`);
+    verdicts.expect(matches, invariant, () => `${this.id} has a different state at ${index}`);
     this.#state = state;
     this.#sim.appliedMax = Math.max(this.#sim.appliedMax, index);
   }

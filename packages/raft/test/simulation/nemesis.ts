@@ -169,7 +169,7 @@ export class Nemesis {
       const isRemoval = core.voters.has(node) || (isLearner && prng.next() < 0.3);
       const kind = prng.next() < 0.1 ? 'update' : isRemoval ? 'remove' : addKind;
       const result = core.proposeMembership({ kind, node, context: noBytes });
-      if (!result.ok) verdicts.count(`refused: ${result.reason}`);
+      if (!result.ok) verdicts.count(`rejected: ${result.reason}`);
       else if (isLearner && kind === 'add') verdicts.count('learners promoted');
       else if (kind === 'addLearner') verdicts.count('learners added');
     });

@@ -226,7 +226,10 @@ export class Simulation {
   #checkAcknowledged(): void {
     const { commit } = this.leader!.core!;
     if (this.#acknowledgedMax > commit) {
-      throw new Violation('acknowledged commands stay', `${this.#acknowledgedMax} > ${commit}`);
+      throw new Violation(
+        'acknowledged commands are never lost',
+        `${this.#acknowledgedMax} > ${commit}`,
+      );
     }
   }
 }

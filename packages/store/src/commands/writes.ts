@@ -24,7 +24,7 @@ export type Change = {
   readonly removedNames: RemovedNames | undefined;
 };
 export type Rejection = {
-  readonly kind: 'refusal';
+  readonly kind: 'rejection';
   readonly code: StoreErrorCode;
   readonly cause: string;
 };
@@ -211,7 +211,7 @@ function rejectMissing(tree: Tree, key: string): Rejection {
 }
 
 function reject(code: StoreErrorCode, cause: string): Rejection {
-  return { kind: 'refusal', code, cause };
+  return { kind: 'rejection', code, cause };
 }
 
 function createChange(

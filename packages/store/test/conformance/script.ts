@@ -91,7 +91,7 @@ class ScriptRunner {
     };
     const result = this.#store.watch(options, (event) => {
       this.#watchOutput.push(
-        `  ${name} hears ${event.action} ${event.node.key} @${event.storeIndex}`,
+        `  ${name} receives ${event.action} ${event.node.key} @${event.storeIndex}`,
       );
     });
     if (!result.ok) return [...formatResult(result)];
@@ -167,7 +167,7 @@ function parseWriteCommand(verb: string, path: string, args: CommandArgs): Write
 function formatResult(result: CommandResult): string[] {
   if (result.ok) return formatEvent(result.event);
   const { code, cause, index } = result.error;
-  return [`refused ${code} "${cause}" index ${index}`];
+  return [`rejected ${code} "${cause}" index ${index}`];
 }
 
 function formatEvent(event: Event): string[] {
