@@ -60,13 +60,21 @@ export async function sendSnapshot(options: {
 async function dialAny(
   options: Parameters<typeof sendSnapshot>[0],
 ): Promise<(DialResult & { readonly kind: 'up' }) | undefined> {
+  const { signal } = options;
   for (const url of options.urls) {
+    if (signal.aborted) return undefined;
+    let dialingSocket: Socket | undefined;
+    const onAbort = (): void => void dialingSocket?.destroy();
+    signal.addEventListener('abort', onAbort, { once: true });
     const result = await dialPeer({
       ...options,
       hello: () => options.hello,
       url,
-      onSocket: () => undefined,
+      onSocket: (socket) => {
+        dialingSocket = socket;
+      },
     });
+    signal.removeEventListener('abort', onAbort);
     if (result.kind === 'up') return result;
   }
   return undefined;

@@ -1,6 +1,7 @@
 // Tests snapshot transfers over real sockets: complete, interrupted, rejected, and larger than the
 // socket buffers.
 import { EventEmitter } from 'node:events';
+import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { frameType } from '../../src/peer/codec.js';
 import { dialRaw, frame, helloBytes, listenRaw } from '../support/raw-peer.js';
@@ -99,7 +100,8 @@ describe('sending a snapshot', () => {
   });
 
   it('aborts on close, even while it waits for the handshake', async () => {
-    const a = await startPeer('a');
+    // The clock never advances, so the handshake timeout cannot close the connection.
+    const a = await startPeer('a', { clock: new ManualClock() });
     const silent = await listenRaw();
     a.transport.setPeers([{ id: 'b', peerUrls: [silent.url] }]);
     await silent.connection(0);
