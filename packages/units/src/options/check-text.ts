@@ -71,7 +71,7 @@ export function checkUnitText(
   for (const assignment of assignments) {
     if (problems.length >= problemsMax) break;
     if (assignment.section.startsWith('X-') || assignment.key.startsWith('X-')) continue;
-    if (sections[assignment.section] !== undefined) add(checkAssignment(assignment, sections));
+    if (Object.hasOwn(sections, assignment.section)) add(checkAssignment(assignment, sections));
     else if (!reportedSections.has(assignment.section)) {
       problems.push(
         sectionProblem(

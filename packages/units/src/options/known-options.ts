@@ -41,7 +41,7 @@ export function ignoredOptionWarnings(unit: Unit): readonly string[] {
     const { section, key, file, line } = assignment;
     if (section.startsWith('X-') || key.startsWith('X-')) return;
     const location = `${file}:${line}`;
-    const options = sections[section];
+    const options = Object.hasOwn(sections, section) ? sections[section] : undefined;
     if (options === undefined) {
       if (!reportedSections.has(`${file} ${section}`))
         warnings.push(`${location}: ${describeUnknownSection(section, type, sections)}`);

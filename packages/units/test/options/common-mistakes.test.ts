@@ -30,6 +30,11 @@ describe('units with ignored lines', () => {
       `${unitPath}:4: [Socket] and all its options are ignored: a service has no such section`,
     ],
     [
+      'a section named like a property of every object',
+      '[Service]\nExecStart=/a\n[constructor]\nA=1\n',
+      `${unitPath}:4: [constructor] and all its options are ignored: a service has no such section`,
+    ],
+    [
       'comma-separated unit names',
       '[Unit]\nRequires=b.service,c.service\n[Service]\nExecStart=/a\n',
       `${unitPath}:2: "b.service,c.service" in Requires= is ignored: it is not a valid unit name. Separate names with spaces`,
