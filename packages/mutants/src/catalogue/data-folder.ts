@@ -105,7 +105,7 @@ export const dataFolder: readonly Mutant[] = [
     does: "writes state into a snapshot that is newer than the snapshot's index",
     file: 'kv-raft/src/member/raft/snapshotter.ts',
     from: 'const source = applier.beginSnapshot();',
-    to: 'let source = { nextChunk: () => undefined, cancel: () => undefined };',
+    to: 'let source = { next: () => undefined, cancel: () => undefined };',
     also: [
       {
         file: 'kv-raft/src/member/raft/snapshotter.ts',
