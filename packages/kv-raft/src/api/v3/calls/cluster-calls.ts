@@ -1,5 +1,5 @@
 // The Cluster service. It manages the same members as the v2 API, where IDs are hex strings.
-import type { Member as V3MemberEntry } from '@corral/etcd3';
+import type { FailureName, Member as V3MemberEntry } from '@corral/etcd3';
 import type { GrpcError } from '@corral/grpc';
 import type {
   LearnerProblem,
@@ -10,7 +10,6 @@ import type {
 import type { Caller } from './callers.js';
 import type { UnaryCalls } from './calls.js';
 import { raftError, etcdError } from './errors.js';
-import type { FailureName } from './errors.js';
 import { parseHexId } from './v3-member.js';
 import type { V3Member } from './v3-member.js';
 

@@ -1,9 +1,8 @@
 // Creates the gRPC errors of the v3 API, with etcd's code and message for each failure.
 import { failures } from '@corral/etcd3';
+import type { FailureName } from '@corral/etcd3';
 import { GrpcError, grpcStatus } from '@corral/grpc';
 import type { RequestFailure } from '../../../member/common/backend.js';
-
-export type FailureName = keyof typeof failures;
 
 export function etcdError(failureName: FailureName): GrpcError {
   const { code, message } = failures[failureName];

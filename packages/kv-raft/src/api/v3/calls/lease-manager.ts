@@ -1,4 +1,5 @@
 // Expires leases on the leader, and batches the clients' lease renewals into few log entries.
+import type { FailureName } from '@corral/etcd3';
 import type { Clock } from '@corral/kit';
 import type { Result } from '@corral/mvcc';
 import type { RequestFailure } from '../../../member/common/backend.js';
@@ -6,7 +7,6 @@ import type { StreamClient } from './calls.js';
 import { commandType, encodeNumbers } from '../machine/commands.js';
 import { LeaderRequester, leaderFailures } from './leader-requester.js';
 import { raftError, etcdError } from './errors.js';
-import type { FailureName } from './errors.js';
 import type { V3Member } from './v3-member.js';
 import { Waiters } from './waiters.js';
 

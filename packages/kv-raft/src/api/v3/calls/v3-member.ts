@@ -1,5 +1,5 @@
 // The member as v3 calls use it: its state machine, proposals, read barriers and response headers.
-import type { ResponseHeader } from '@corral/etcd3';
+import type { FailureName, ResponseHeader } from '@corral/etcd3';
 import type { Clock } from '@corral/kit';
 import type { Result } from '@corral/mvcc';
 import type { Backend, ProposalOutcome } from '../../../member/common/backend.js';
@@ -13,7 +13,6 @@ import { StoreTimes } from './store-times.js';
 import { defaultV3Limits } from '../../../config/limits.js';
 import type { V3Limits } from '../../../config/limits.js';
 import { raftError, etcdError } from './errors.js';
-import type { FailureName } from './errors.js';
 import type { V3Machine } from '../machine/v3-machine.js';
 
 /** The size of an empty etcd database. Clients expect a nonzero size. */
