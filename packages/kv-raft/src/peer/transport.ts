@@ -3,7 +3,7 @@
 import type { Message, NodeId, SnapshotMeta } from '@corral/raft';
 import type { SnapshotWriter } from '../disk/storage.js';
 
-/** A client request that is forwarded to the leader, or the response to one. Requests carry IDs. */
+/** A client request that is forwarded to the leader, or the response to one. Requests carry IDs (rule R26). */
 export type HostMessage =
   /** Proposes commands. Each is the data of an entry, and contains its request ID. */
   | { readonly kind: 'propose'; readonly commands: readonly Uint8Array[] }
