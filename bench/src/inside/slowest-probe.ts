@@ -60,11 +60,15 @@ let call: GrpcCall | undefined;
 /** As `Proposals` counts them. */
 let sequence = 0;
 
-await around('grpc/dist/streams/grpc-call.js', 'GrpcCall.halfClosed', (run, _, self: GrpcCall) => {
-  call = self;
-  run();
-  call = undefined;
-});
+await around(
+  'grpc/dist/streams/grpc-call.js',
+  'GrpcCall.handleHalfClose',
+  (run, _, self: GrpcCall) => {
+    call = self;
+    run();
+    call = undefined;
+  },
+);
 await around(proposals, 'Proposals.add', (run) => {
   sequence += 1;
   mark(markKind.read, sequence, Number(call?.metadata.get(connectionHeader)), call?.id);
