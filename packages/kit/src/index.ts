@@ -127,8 +127,6 @@ export type { FastPathRequest } from './net/fast-path.js';
 export {
   CallError,
   CallParams,
-  /** The former name of `CallParams`. */
-  CallParams as Words,
   UnprovenError,
   callLengthMax,
   sendCall,
@@ -347,6 +345,8 @@ export {
   type FastPathRequest as WholeRequest,
 } from './net/fast-path.js';
 export {
+  /** @deprecated Use `CallParams`. */
+  CallParams as Words,
   /** @deprecated Use `callLengthMax`. */
   callLengthMax as callMax,
   /** @deprecated Use `ResponseLine`. */
