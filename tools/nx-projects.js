@@ -10,7 +10,7 @@ import { basename, dirname } from 'node:path';
  * @typedef {{ readonly filter?: { readonly projects?: readonly string[] } }} TargetDefault
  */
 
-/** @type {import('nx/src/devkit-exports').CreateNodesV2<Record<string, Needs>>} */
+/** @type {import('nx/src/devkit-exports').CreateNodes<Record<string, Needs>>} */
 export const createNodesV2 = [
   '{{packages/*,bench,e2e,examples,tools}/tsconfig.json,docker/Dockerfile}',
   (files, options, { nxJsonConfiguration: { namedInputs = {}, targetDefaults = {} } }) =>
