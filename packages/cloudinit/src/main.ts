@@ -19,7 +19,8 @@ const createWriter =
     }
   };
 
-// No top-level await here: V8's code cache for the bundle holds a script, not an ES module.
+// Do not use top-level await here. The bundle runs from V8's code cache as a plain script, which
+// does not allow it.
 void runCloudinit(process.argv.slice(2), {
   stdout: createWriter('stdout', 1),
   stderr: createWriter('stderr', 2),
@@ -29,8 +30,8 @@ void runCloudinit(process.argv.slice(2), {
   },
   environment: process.env,
   /**
-   * In a short run, optimized code arrives too late to pay off, and growing the heap takes longer
-   * than reusing memory.
+   * Makes a short run faster. It turns off V8's optimizer, whose code would be ready too late to
+   * help. It also stops the heap's young generation from growing, because reusing memory is faster.
    */
   tuneForShortRun() {
     setFlagsFromString('--no-opt');
@@ -38,6 +39,6 @@ void runCloudinit(process.argv.slice(2), {
   },
 }).then(async (code) => {
   await Promise.all(pendingWrites);
-  // Exit explicitly. A normal exit would wait for V8 to finish its pending optimization jobs.
+  // Exit explicitly, or Node would first wait for V8 to finish its pending optimization jobs.
   process.exit(code);
 });

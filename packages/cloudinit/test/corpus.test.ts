@@ -49,7 +49,8 @@ it('has a case for each rule', () => {
     .join('\n');
 
   const missing = Object.keys(rules).filter((rule) => !allGoldens.includes(` ${rule} at `));
-  // 'misplaced-key' is always superseded by an 'unknown-key' finding at the same position.
+  // 'misplaced-key' never appears in the output, because an 'unknown-key' finding at the same
+  // position always replaces it.
   expect(missing).toEqual(['misplaced-key']);
 });
 

@@ -1,4 +1,4 @@
-// Every source of user-data and metadata is read only up to its limit.
+// Tests that every source of user-data and metadata enforces its size limit.
 import { gzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
 import { checkUserData } from '../src/check/check.js';

@@ -1,6 +1,6 @@
-// The client for the etcd that backs the service. The service's own requests are buffered. Requests
-// from bootstrapping members are forwarded unchanged and streamed, with a timeout that expires
-// before the member would give up.
+// The client for the etcd in which the service stores tokens. Responses to the service's own
+// requests are buffered. Requests from bootstrapping members are forwarded unchanged, and their
+// responses are streamed. Forwarded requests time out before the member would give up.
 import { Agent, request as httpRequest } from 'node:http';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { Agent as TlsAgent, request as httpsRequest } from 'node:https';
@@ -12,7 +12,10 @@ export class DiscoveryServiceError extends CodedError<
   'E_DISCOVERY_STORE' | 'E_DISCOVERY_FLAGS' | 'E_DISCOVERY_LISTEN'
 > {}
 
-/** A bootstrapping etcd treats a 5 s timeout as fatal, but retries after a 503, so respond sooner. */
+/**
+ * How long to wait for the store before responding with 503. A bootstrapping etcd retries after a
+ * 503, but gives up if it gets no response within 5 s.
+ */
 const responseTimeoutMs = 3_000;
 /** An idle long poll ends with an empty body after this time, and the member polls again. */
 const longPollTimeoutMs = 5 * 60_000;
@@ -68,7 +71,10 @@ export class BackingStore {
     );
   }
 
-  /** Rejects with `DiscoveryServiceError` if the store lacks the v2 API, in which tokens are kept. */
+  /**
+   * Checks that the store serves the v2 API, which is needed to store tokens. Rejects with
+   * `DiscoveryServiceError` if it does not.
+   */
   async checkV2Support(): Promise<void> {
     const storeResponse = await this.request('GET', '').catch(() => undefined);
     if (storeResponse === undefined || !isUnknownPath(storeResponse)) return;

@@ -1,5 +1,5 @@
-// The command line of discovery-service. As in the original, flags can also be set through DISC_*
-// variables.
+// The command line of discovery-service. As in the original discovery.etcd.io, flags can also be
+// set through DISC_* variables.
 import { parseArgs } from 'node:util';
 import {
   parseArgsErrorMessage,
@@ -42,7 +42,10 @@ export const helpText = `usage: discovery-service [flags]
   --help                  show this help
 `;
 
-/** Returns undefined if help was requested. Throws `DiscoveryServiceError` with E_DISCOVERY_FLAGS. */
+/**
+ * Parses the flags and environment variables. Returns undefined for --help. Throws
+ * `DiscoveryServiceError` with E_DISCOVERY_FLAGS for invalid ones.
+ */
 export function readServiceConfig(
   args: readonly string[],
   environment: Readonly<Record<string, string | undefined>>,
@@ -115,7 +118,10 @@ function readToken(text: string, strict: boolean): { name: string; size: number 
   return { name, size };
 }
 
-/** Validates a URL as the original does: http or https, no query or fragment, and no path for `--etcd`. */
+/**
+ * Validates a URL flag as discovery.etcd.io does: http or https, no query or fragment, and no path
+ * for `--etcd`.
+ */
 function readUrl(flag: '--etcd' | '--host', text: string | undefined): string | undefined {
   if (text === undefined || text === '') return undefined;
   let url: URL;

@@ -46,7 +46,8 @@ export function createService(options: ServiceOptions): FastifyInstance {
   app.addContentTypeParser('*', { parseAs: 'string' }, (_request, body, done) => done(null, body));
   app.setNotFoundHandler((_request, reply) => notFound(reply));
   app.setErrorHandler((error: FastifyError, _request, reply) => {
-    // etcd retries after a 503. Other errors have their own status, such as 413 or 400.
+    // Report a store failure as 503, so that the bootstrapping etcd retries. Other errors carry
+    // their own status, such as 413 or 400.
     const code = error instanceof DiscoveryServiceError ? 503 : (error.statusCode ?? 500);
     return reply
       .code(code)
@@ -99,7 +100,10 @@ export function createService(options: ServiceOptions): FastifyInstance {
   return app;
 }
 
-/** Creates a token with the given name. Repeating the call is harmless, but a different size is an error. */
+/**
+ * Creates a token with the given name. Succeeds if it already exists with the same size, and throws
+ * if the size differs.
+ */
 export async function issueNamedToken(
   store: BackingStore,
   token: string,
@@ -200,9 +204,9 @@ type WriteCheck =
   | { readonly ok: false; readonly code: number; readonly body: string };
 
 /**
- * Validates a PUT or DELETE. A registration needs an existing token, a member ID and a value that
- * other members can parse, and never overwrites another. Only registrations can be deleted.
- * --strict-compat skips these checks.
+ * Validates a member's PUT or DELETE, unless --strict-compat is set. A PUT needs an existing token,
+ * a member ID and a value that other members can parse. It is rewritten so that it cannot overwrite
+ * a registration. A DELETE may remove only a registration.
  */
 async function validateWrite(
   store: BackingStore,

@@ -35,13 +35,16 @@ export type RunningDiscoveryService = {
   readonly url: string;
   /** The URL of the `plain` address, if there is one. */
   readonly plainUrl: string | undefined;
-  /** Handles requests that arrive through another listener, such as a proxy or TLS with the cluster's own CA. */
+  /**
+   * Handles a request that another server has accepted, such as a proxy or a TLS listener that uses
+   * the cluster's CA.
+   */
   readonly handle: RequestListener;
   issue(token: string, size: number): Promise<void>;
   close(): Promise<void>;
 };
 
-/** Rejects with `DiscoveryServiceError`, or with the embedded store's error. */
+/** Starts the discovery service. Rejects with `DiscoveryServiceError`, or with the embedded store's error. */
 export async function startDiscoveryService(
   options: DiscoveryServiceOptions,
 ): Promise<RunningDiscoveryService> {
@@ -51,7 +54,8 @@ export async function startDiscoveryService(
   const scheme = tls === undefined ? 'http' : 'https';
   let url = `${scheme}://${bracketHost(listen.host)}:${listen.port}`;
   const isWildcard = listen.host === '0.0.0.0' || listen.host === '::';
-  // When listening on all addresses, use the host that the client requested.
+  // Returns the base URL of new tokens. A wildcard listen address is useless to clients, so the
+  // request's Host header is used instead.
   const host = (request: FastifyRequest): string => {
     const hostHeader = request.headers.host;
     return (

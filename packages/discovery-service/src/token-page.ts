@@ -1,5 +1,5 @@
-// Renders a token's HTML page: which members have registered, how many are missing, which came too
-// late, and what that means.
+// Renders a token's status page for browsers. It shows which members have registered, how many are
+// missing, and which registered too late.
 import type { Registration } from './tokens.js';
 import { classifyRegistrations } from './tokens.js';
 

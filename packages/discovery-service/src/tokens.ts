@@ -1,10 +1,13 @@
 // Pure functions for tokens: their syntax, their location in the store, and which registrations
 // form the cluster.
 
-/** The key prefix under which the original service stores tokens. */
+/** The key prefix under which discovery.etcd.io stores tokens. */
 export const registryPath = '/_etcd/registry';
 
-/** 32 lowercase hex digits, which is what /new issues and all that the original accepts. */
+/**
+ * The tokens that /new issues: 32 lowercase hex digits. Like discovery.etcd.io, --strict-compat
+ * accepts no others.
+ */
 const strictTokenPattern = /^[0-9a-f]{32}$/;
 const namedTokenPattern = /^[A-Za-z0-9_-]{1,64}$/;
 const memberIdPattern = /^[0-9a-f]{1,16}$/;

@@ -12,7 +12,7 @@ import {
   makeTestDir,
 } from './support/fixture.js';
 
-/** Tests that need only their own token share this service. */
+/** The URL of a shared service, for the tests that need no special options. */
 let url: string;
 beforeAll(async () => {
   const cleanups: (() => void | Promise<void>)[] = [];

@@ -1,13 +1,14 @@
-// How the v2 and v3 APIs differ when a client decides whether to try another endpoint. Since 3.4,
-// etcd does not serve the v2 API by default.
+// The rules by which a client decides whether to try another endpoint, one set for the v2 API and
+// one for v3. Also explains why a server lacks an API: since 3.4, etcd does not serve v2 by
+// default.
 import { failures } from '@corral/etcd3';
 import { parseError, parseJson } from './responses.js';
 import type { Exchange, HttpResponse } from './connections.js';
 
 export type ApiRules = {
   /**
-   * For an endpoint that responded "unknown path", explains why it lacks this API and how to fix
-   * that. Resolves to undefined if the server is not an etcd that lacks the API.
+   * Called when an endpoint responds that it does not know the request path. Returns a message that
+   * tells the user how to enable this API, or undefined if a missing API is not the cause.
    */
   readonly explainMissingApi: (
     connections: Pick<Exchange, 'exchange'>,
@@ -19,7 +20,7 @@ export type ApiRules = {
    * on another endpoint.
    */
   readonly isSafeToRetry: (response: HttpResponse) => boolean;
-  /** Whether the response says that this member never serves the call, although other members do. */
+  /** Whether the response says that only other members can serve the request, as a learner's response does. */
   readonly isUnsupportedByMember: (response: HttpResponse) => boolean;
 };
 
@@ -56,7 +57,10 @@ export async function explainMissingV2(
   return version === undefined ? undefined : describeMissingV2(version);
 }
 
-/** Returns undefined for etcd versions that always serve the v2 API. */
+/**
+ * Tells the user how to get the v2 API from this etcd version. Returns undefined for etcd 2 and
+ * older, which always serve it.
+ */
 export function describeMissingV2(version: string): string | undefined {
   const [major = 0, minor = 0] = version.split('.').map(Number);
   if (major < 3) return undefined;
@@ -68,10 +72,10 @@ export function describeMissingV2(version: string): string | undefined {
 }
 
 /**
- * Whether the response proves that the server did not accept a write, which can then be retried on
- * another endpoint. This holds for a member that has no leader or is shutting down (both code 300),
- * and for a proxy without members. A bare 503 proves nothing, because a gateway also returns it
- * when the connection broke after the write was forwarded.
+ * Whether the response proves that the server did not accept a write, so that it can be retried on
+ * another endpoint. Such responses come from a member that has no leader or is shutting down (both
+ * use error code 300), and from a proxy without members. Status 503 alone is not enough, because a
+ * gateway also returns it if the connection breaks after it has forwarded the write.
  */
 function isSafeToRetryV2(response: HttpResponse): boolean {
   if (response.status !== 500 && response.status !== 503) return false;
@@ -91,14 +95,15 @@ export const v3Rules: ApiRules = {
           'in the test library, set enableV3)';
   },
   isSafeToRetry: isSafeToRetryV3,
-  // The status is 400 since etcd 3.6, and 503 in older versions.
+  // A learner rejects such requests with status 400 since etcd 3.6, and with 503 in older versions.
   isUnsupportedByMember: ({ status, body }) =>
     status >= 400 && parseJson(body)?.['message'] === failures.notForLearners.message,
 };
 
 /**
- * Whether the response comes from a member that cannot accept the write yet (400 since etcd 3.6,
- * 503 before), a member without a leader, or a proxy without members.
+ * Whether the response proves that the server did not accept a write. Such responses come from a
+ * member that is not ready yet ("not capable", status 400 since etcd 3.6 and 503 before), a member
+ * without a leader, and a proxy without members.
  */
 function isSafeToRetryV3(response: HttpResponse): boolean {
   if (response.status !== 503 && response.status !== 400) return false;

@@ -28,8 +28,8 @@ export class AuthApi {
   }
 
   /**
-   * Requires that the user "root" exists. Afterwards, requests without credentials have the
-   * permissions of the role "guest".
+   * Turns authentication on. The user "root" must exist. Afterwards, requests without credentials
+   * have the permissions of the role "guest".
    */
   async enable(options: CallOptions = {}): Promise<void> {
     await this.#request('PUT', 'enable', options);

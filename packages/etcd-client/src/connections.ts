@@ -1,5 +1,6 @@
-// Sends one HTTP request to one endpoint and classifies a failure. After "not-sent" it is safe to
-// try another endpoint. "unknown" means that bytes were sent but no response arrived.
+// Sends one HTTP request to one endpoint and classifies any failure. A "not-sent" failure means
+// that it is safe to try another endpoint. An "unknown" failure means that the request was sent but
+// no response arrived.
 import { Agent, request as httpRequest } from 'node:http';
 import type { ClientRequest, IncomingMessage, RequestOptions } from 'node:http';
 import { Agent as TlsAgent, request as httpsRequest } from 'node:https';
@@ -30,13 +31,16 @@ export type HttpResponse = {
 
 export type HttpFailure = {
   /**
-   * "unusable" means that no request can ever be sent to this endpoint. "aborted" means that the
-   * caller's signal aborted the request before anything was sent.
+   * "not-sent": no connection was established.
+   * "unusable": no request can ever be sent to this endpoint.
+   * "unknown": the request was sent, but no complete response arrived.
+   * "aborted": the caller's signal fired before anything was sent.
    */
   readonly kind: 'not-sent' | 'unusable' | 'unknown' | 'aborted';
   readonly error: Error;
 };
 
+/** The outcome of one request. On success, `answer` is the response. */
 export type HttpResult =
   | { readonly ok: true; readonly answer: HttpResponse }
   | { readonly ok: false; readonly failure: HttpFailure };
@@ -52,7 +56,10 @@ export type ConnectionOptions = {
   readonly key?: string | undefined;
   /** An OpenSSL cipher list. For old certificates, see `leniency` in kit. */
   readonly ciphers?: string | undefined;
-  /** Replaces `ca`, `cert` and `key` when they can change at run time. Called for every new connection. */
+  /**
+   * Supplies the TLS settings for each new connection. Use it instead of `ca`, `cert` and `key` if
+   * they can change at run time.
+   */
   readonly secureContext?: (() => SecureContext) | undefined;
   /** Skips verification of the server's certificate. */
   readonly takesAnyCertificate?: boolean | undefined;
@@ -74,7 +81,7 @@ export type ResponseStream = Readable & Pick<IncomingMessage, 'statusCode' | 'he
 export type StreamingResponse = {
   readonly response: ResponseStream;
   readonly done: () => void;
-  /** Returns the reason (timeout or abort) if the client itself ended the request. */
+  /** Returns the timeout or abort error if the client canceled the request, and otherwise undefined. */
   readonly endedBy: () => Error | undefined;
 };
 
@@ -279,12 +286,13 @@ function basicAuthHeader({ username, password = '' }: ConnectionOptions): string
   return `Basic ${Buffer.from(`${username}:${password}`).toString('base64')}`;
 }
 
-/** A member that is shutting down closes connections that have been idle for longer than this. */
+/** A pooled connection that has been idle for this long may have been closed by a member that is shutting down. */
 const idleThresholdMs = 50;
 
 /**
- * Lets Node notice and discard pooled connections that the server closed while this process was
- * busy. A write sent on such a connection would have an unknown outcome.
+ * Waits a few event-loop iterations, so that Node can discard pooled connections that the server
+ * closed while this process was busy. A write sent on such a connection would have an unknown
+ * outcome.
  */
 async function detectClosedConnections(): Promise<void> {
   for (let iteration = 0; iteration < 3; iteration += 1)
@@ -292,8 +300,9 @@ async function detectClosedConnections(): Promise<void> {
 }
 
 /**
- * Calls `onTimeout` after `delayMs` and one more poll for I/O. Node runs timers before it polls
- * sockets, and data that arrived while this process was busy must not count as late.
+ * Calls `onTimeout` after `delayMs`, but lets Node poll its sockets once more first. Node runs
+ * timers before I/O, so a response that arrived in time while this process was busy would otherwise
+ * time out.
  */
 function startTimeout(delayMs: number | undefined, onTimeout: () => void): Timer | undefined {
   if (delayMs === undefined) return undefined;

@@ -1,11 +1,12 @@
-// The client's errors. Their class and code tell the caller of a write whether the cluster rejected
-// it, it was never sent, or its outcome is unknown.
+// The client's errors. When a write fails, the error's class and code tell whether the cluster
+// rejected it, it was never sent, or its outcome is unknown.
 import { CodedError } from '@corral/kit';
 
 /** The cluster responded with a v2 API error (`errorCode` 100 to 5xx). Nothing was changed. */
 export class EtcdApiError extends CodedError<'E_ETCD_API'> {
   /** etcd's own code, for instance 100 (key not found). */
   readonly errorCode: number;
+  /** The `message` field of etcd's error, for example "Key not found". */
   readonly reason: string;
   /** The `cause` field of etcd's error, which is usually the key. */
   readonly what: string;

@@ -1,4 +1,4 @@
-// The v2 client that applications use, with one instance per cluster.
+// The client for etcd's v2 API. An application creates one instance per cluster.
 import type { KeyResponse } from './responses.js';
 import { AuthApi } from './auth.js';
 import { EtcdSender } from './sender.js';

@@ -19,7 +19,7 @@ export type {
   HttpResult,
 } from './connections.js';
 export { isUnknownPath, explainMissingV2 } from './api-rules.js';
-// Cluster membership as served on the peer port.
+// Reads and formats the member list that etcd serves on its peer port.
 export { fetchCluster, parseMembers, renderMembers } from './peer-info.js';
 export type { RemoteCluster, RemoteMember } from './peer-info.js';
 

@@ -58,8 +58,8 @@ export class Keys {
    */
   set(key: string, value: string | undefined, options: SetOptions = {}): Promise<KeyResponse> {
     const { ttl, dir, prevValue, prevIndex, prevExist, refresh } = options;
-    // Like etcd's own client, send conditions in the query and content in the form body, both
-    // sorted by name.
+    // Like etcd's own client, put the conditions in the query string and the value and TTL in the
+    // body. Both list their parameters alphabetically.
     const query = encodeForm({ dir, prevExist, prevIndex, prevValue, refresh });
     return this.#write('PUT', keyPath(key, query), options, encodeForm({ ttl, value }));
   }

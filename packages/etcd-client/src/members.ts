@@ -24,7 +24,7 @@ export class MembersApi {
     return Array.isArray(json['members']) ? json['members'].map(parseMember) : [];
   }
 
-  /** Resolves to undefined while the cluster has no leader. */
+  /** Returns the current leader, or undefined if the cluster has none. */
   async leader(options: CallOptions = {}): Promise<MemberInfo | undefined> {
     const { signal, timeoutMs } = options;
     const response = await this.#sender.send(

@@ -1,5 +1,5 @@
-// Reads a cluster's membership from `GET /members` on a member's peer port. That response has IDs
-// as decimal numbers that can exceed 2^53, so they are parsed as strings.
+// Reads a cluster's membership from `GET /members` on a member's peer port. The member IDs in that
+// response are JSON numbers that can exceed 2^53, so they are parsed as strings.
 import type { DialOptions } from '@corral/kit';
 import { ClientError } from './errors.js';
 import { Connections } from './connections.js';
@@ -24,8 +24,8 @@ export type FetchOptions = DialOptions & {
 };
 
 /**
- * Queries the peers in order and returns the first cluster that has at least one member. Resolves
- * to undefined if no peer returns one within `timeoutMs`, or if `signal` aborts.
+ * Asks one peer after another for the cluster's membership, and returns the first response that
+ * lists a member. Resolves to undefined if every peer fails or times out, or if `signal` aborts.
  */
 export async function fetchCluster(
   peerUrls: readonly string[],

@@ -70,7 +70,7 @@ export function parseError(
   };
 }
 
-/** Returns undefined unless `body` is valid JSON for an object or array. */
+/** Parses a JSON object or array. Returns undefined for any other input. */
 export function parseJson(body: string): Json | undefined {
   try {
     const parsed: unknown = JSON.parse(body);

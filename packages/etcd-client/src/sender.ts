@@ -18,7 +18,10 @@ import type {
 import { isUnknownPath, v2Rules } from './api-rules.js';
 import type { ApiRules } from './api-rules.js';
 
-/** In a busy process, a timer may fire this much earlier than the clock says it should. */
+/**
+ * In a busy process, a timer may fire up to this much too early. A request that gives up this close
+ * to its deadline counts as timed out.
+ */
 const timerSlackMs = 10;
 
 export type EtcdClientOptions = ConnectionOptions & {
@@ -27,14 +30,13 @@ export type EtcdClientOptions = ConnectionOptions & {
   /** Timeout for one request, including all retries. Defaults to 10,000. */
   readonly timeoutMs?: number;
   /**
-   * Timeout for the response of a single endpoint (default: none). When it expires, a read moves on
-   * to the next endpoint, and a write has an unknown outcome.
+   * Timeout for the response of a single endpoint (default: none). After this time, a read is
+   * retried on the next endpoint, and a write fails with an unknown outcome.
    */
   readonly headerTimeoutMs?: number;
   /**
-   * How many times each endpoint is tried while none accepts the request. By default, retries
-   * continue until the request times out. etcd's own client tries each once (etcd 2.3,
-   * client/client.go).
+   * The maximum number of passes over the endpoints. By default, the client retries until the
+   * request times out. etcd's own client makes one pass (etcd 2.3, client/client.go).
    */
   readonly rounds?: number;
   /** Defaults to the system clock. */
@@ -68,7 +70,10 @@ type EndpointFailure = {
   readonly lacksApi?: boolean;
 };
 
-/** Backoff between rounds. A leader election takes a moment, and a cluster that is starting takes longer. */
+/**
+ * The initial and maximum delay between two passes over the endpoints. The delay grows, because a
+ * leader election is quick but a cluster that is starting takes longer.
+ */
 const [pauseFirstMs, pauseMaxMs] = [20, 500];
 
 /** A response and the endpoint that sent it. */
@@ -99,13 +104,16 @@ export class EtcdSender {
   }
 
   /**
-   * Tries the endpoints in order, with a backoff between rounds, and returns the response of the
-   * first one that accepts the request. An `idempotent` request (a read) is also retried on the
-   * next endpoint if its response is lost, is a server error, or takes longer than the endpoint's
-   * share of the timeout. If no endpoint does better, the last server error is returned.
-   * Rejects with a `ClientError`: E_NO_ENDPOINT if no endpoint accepted the request, or
-   * E_UNKNOWN_OUTCOME if a write was sent and no response arrived. If the signal aborts, rejects
-   * with its reason. An aborted write may have been applied.
+   * Sends a request to one endpoint after another, and returns the response of the first that
+   * accepts it. If none does, starts another round after a backoff.
+   *
+   * An `idempotent` request (a read) also moves on to the next endpoint if the response is lost, is
+   * a server error, or exceeds the endpoint's share of the timeout. If all attempts fail, it
+   * returns the last server error.
+   *
+   * Rejects with E_NO_ENDPOINT if no endpoint accepted the request, and with E_UNKNOWN_OUTCOME if a
+   * write was sent but no response arrived. If the signal aborts, rejects with its reason. An
+   * aborted write may have been applied.
    */
   async send(
     request: Omit<HttpRequest, 'timeoutMs'>,
@@ -120,8 +128,9 @@ export class EtcdSender {
       if (response !== undefined) return response;
       const pauseMs = retryBackoff.next();
       const remainingMs = deadline - this.clock.now() - pauseMs;
-      // Retry a write only if there is time for a full round. A write that is cut off has an
-      // unknown outcome, which is less useful to the caller than a definite rejection.
+      // Retry a write only if there is time for a full round. Otherwise the deadline could
+      // interrupt it and leave its outcome unknown, which is worse for the caller than a definite
+      // rejection.
       const neededMs = options.idempotent ? 0 : this.clock.now() - roundStartedAt;
       const isRetryFutile = [...failures.values()].every(
         ({ kind }) => kind === 'unusable' || kind === 'unsupported',
@@ -148,7 +157,7 @@ export class EtcdSender {
     );
   }
 
-  /** Runs one round. `failures` holds the failures of earlier rounds and is updated with those of this round. */
+  /** Tries each endpoint once. `failures` holds the latest failure of each endpoint, and is updated in place. */
   async #tryEachEndpoint(
     request: Omit<HttpRequest, 'timeoutMs'>,
     options: {
@@ -159,7 +168,8 @@ export class EtcdSender {
   ): Promise<EndpointResponse | undefined> {
     const { idempotent, deadline, failures } = options;
     const urls = [...this.endpoints.list()];
-    // Reserve no share of the timeout for an endpoint that was unreachable on its last attempt.
+    // A read splits its remaining time among the endpoints. Those that were unreachable on their
+    // last attempt get no share.
     const needsTime = (url: string): boolean =>
       !['not-sent', 'unusable'].includes(failures.get(url)?.kind ?? '');
     for (const [i, endpoint] of urls.entries()) {
@@ -212,8 +222,8 @@ export class EtcdSender {
 }
 
 /**
- * Whether every other endpoint would return the same status. 501 means that the call is part of the
- * API but the store does not implement it.
+ * Whether the status is definitive, so that trying another endpoint is pointless. This includes
+ * 501, which means that the store does not implement the call.
  */
 function isFinal(status: number): boolean {
   return status < 500 || status === 501;
@@ -236,9 +246,9 @@ function unknownOutcomeError(
 type Json = Readonly<Record<string, unknown>>;
 
 /**
- * Sends a JSON request to the members or auth API. Rejects with a `ClientError` that has `code` if
- * the server rejects the request, or E_UNKNOWN_OUTCOME if a change may have been applied.
- * `checkHint` tells the user how to find out whether it was.
+ * Sends a JSON request to the members or auth API. If the server rejects it, throws a `ClientError`
+ * with the given `code`. If a change may have been applied, throws E_UNKNOWN_OUTCOME with a message
+ * that includes `checkHint`, which tells the user how to verify the change.
  */
 export async function requestJson(
   sender: EtcdSender,

@@ -1,6 +1,6 @@
-// v2 watches as an async iterator. A watch is a sequence of long polls that tracks its position by
-// index, so no event is lost when a member dies. If the event history has been cleared (error 401),
-// the watch throws and the caller must read the current state again.
+// A v2 watch as an async iterator. It sends one long poll after another, each for the next index,
+// so no event is lost when a member dies. If the server has already discarded that index from its
+// history (error 401), the watch throws and the caller must read the current state again.
 import { backoff } from '@corral/kit';
 import { parseKeyResponse } from './responses.js';
 import type { KeyResponse } from './responses.js';
@@ -48,8 +48,8 @@ async function fetchCurrentIndex(
   key: string,
   signal: AbortSignal | undefined,
 ): Promise<number> {
-  // Use a quorum read. A lagging member would report an old index, and past changes would be
-  // reported as new.
+  // Use a quorum read. A lagging member would return an old index, and the watch would then report
+  // past changes as new.
   const response = await sender.send(
     { method: 'GET', path: keyPath(key, 'quorum=true'), signal },
     { idempotent: true },
@@ -62,7 +62,10 @@ async function fetchCurrentIndex(
   );
 }
 
-/** An event, or the index up to which the long poll is known to have found no event (0 if unknown). */
+/**
+ * The result of one long poll. If it returned no event, `scannedIndex` is the index up to which
+ * there is certainly none, or 0 if that is unknown.
+ */
 type PollResult =
   | { readonly event: KeyResponse }
   | { readonly event: undefined; readonly scannedIndex: number };
@@ -97,11 +100,12 @@ async function pollForEvent(
 }
 
 /**
- * Returns the index up to which an empty response proves that there was no event. etcd sends a past
- * event immediately, so a member that ends a watch without one has searched its history up to
- * `X-Etcd-Index`. Advancing to that index keeps a watch on a quiet key from falling out of the
- * history while other keys are written. Only a body with a delimited end counts, because any other
- * may have been truncated.
+ * For a long poll that ended without an event, returns the index up to which there is certainly
+ * none. etcd sends past events immediately, so it has found none up to `X-Etcd-Index`. Resuming
+ * from there keeps a watch on a quiet key within etcd's limited history while other keys are
+ * written.
+ *
+ * Returns 0 unless HTTP marks the end of the body, because the body might have been truncated.
  */
 function lastScannedIndex({ headers }: EndpointResponse): number {
   const isDelimited =

@@ -15,12 +15,15 @@ type RunResult = { code: number | null; stdout: string; stderr: string };
 type Variables = Readonly<Record<string, string>>;
 
 /**
- * Runs etcdctl command lines. A line may start with environment variables, and `<` introduces its
- * standard input.
+ * Runs etcdctl command lines written in shell-like syntax. A line may start with NAME=value
+ * assignments, and the text after `<` becomes its standard input.
  */
 class Shell {
   readonly url: string;
-  /** Set to false for a server without v2, because v2 flags would prevent a command from falling back to v3. */
+  /**
+   * Whether to add the v2 timeout flags to v2 commands. Set it to false for a server without v2,
+   * because those flags would prevent the fallback to v3.
+   */
   hasV2 = true;
   readonly #context: TestContext;
 

@@ -1,4 +1,5 @@
-// Tests a single HTTP exchange: when a request counts as sent, and that nothing leaks afterwards.
+// Tests single HTTP requests: when a request counts as sent, and that it leaks no listeners or
+// connections.
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { Worker } from 'node:worker_threads';
@@ -115,7 +116,7 @@ describe('Connections.exchange', () => {
     const result = await createConnections().exchange(member.url, {
       method: 'GET',
       path: '/',
-      // The remainder of a longer timeout is rarely an integer.
+      // Callers pass their remaining time, which is rarely an integer.
       timeoutMs: 200.25,
     });
 

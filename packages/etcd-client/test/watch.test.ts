@@ -13,8 +13,8 @@ const setEvent = (index: number): unknown => ({
 });
 
 /**
- * Fake members that share one history of changes to /a and serve long polls. `intercept` can handle
- * a request in their place.
+ * Starts fake members that share one history of changes to /a and serve long polls. A test can set
+ * `intercept` to handle a request itself, by returning true.
  */
 class FakeStore {
   index = 100;

@@ -125,7 +125,7 @@ describe('a written database', () => {
 });
 
 it('reports the bumped revision of a database that was restored with --bump-revision', () => {
-  // etcd records the new revision with an empty value.
+  // etcd records a revision bump as an entry with an empty value.
   const kv = { key: '', createRevision: 0, modRevision: 1003, version: 0, value: '', lease: 0n };
   const marker = { sub: 0, deleted: false, kv };
   const path = writeDatabase({
@@ -155,7 +155,7 @@ describe('a damaged database', () => {
     ['it is truncated', (bytes) => bytes.subarray(0, 20)],
     ['it is truncated', (bytes) => withoutChecksum(bytes).subarray(0, -4096)],
     ['it has no valid header', () => Buffer.alloc(8192)],
-    // The header is checked before the whole file is hashed.
+    // This file also has a wrong checksum, but the header is checked first.
     ['it has no valid header', () => Buffer.alloc(8192 + 32)],
     [
       'a page has the unexpected type 0',
@@ -175,7 +175,7 @@ describe('a damaged database', () => {
   it('is rejected if its pages form a cycle', () => {
     const makeCycle = (bytes: Buffer): Buffer => {
       const root = withoutChecksum(bytes).length - 4096;
-      // A branch whose only child is itself.
+      // Turn the root page into a branch whose only child is itself.
       bytes.writeUInt16LE(1, root + 8);
       bytes.writeUInt16LE(1, root + 10);
       bytes.writeUInt32LE(0, root + 20);

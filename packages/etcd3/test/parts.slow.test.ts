@@ -8,7 +8,7 @@ import { encodeInParts } from '../src/wire/parts.js';
 import { arbitraryMessage } from './support/arbitrary.js';
 import { messageTypes } from './support/message-types.js';
 
-/** Runs the measuring generator to completion. */
+/** Runs the generator from `encodeInParts` to completion, and returns its result. */
 function finishMeasuring(measuring: Generator<undefined, LongMessage, undefined>): LongMessage {
   for (;;) {
     const step = measuring.next();

@@ -1,5 +1,5 @@
-// Checks the codecs against a real etcd, which must read Corral's requests and send responses that
-// round-trip.
+// Checks the codecs against a real etcd. etcd must accept the requests that Corral encodes, and its
+// responses must survive decoding and re-encoding.
 import fc from 'fast-check';
 import { reportNotTested } from '@corral/kit/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';

@@ -106,7 +106,7 @@ describe('decode', () => {
   });
 
   it('merges concatenated messages', () => {
-    // This lets a server encode events once and combine them with each watcher's own fields.
+    // The server relies on this to encode events once and combine them with each watcher's own fields.
     const headerPart = watchResponse.encode({ header: { revision: 7 }, watchId: 3 });
     const events = watchResponse.encode({ events: [{ kv: { key: 'a' } }] });
     const joined = watchResponse.decode(Buffer.concat([headerPart, events]));

@@ -1,6 +1,6 @@
-// Acquires or keeps a node's subnet. Each call compares the leases with what the node needs and
-// changes only what differs, so the same code handles a lease that is new, old, expired, deleted or
-// taken.
+// Acquires or renews a node's subnet lease. Each call reads all leases and writes only what the
+// node still needs. The same code therefore handles a first start, a restart, and a lease that
+// expired, was deleted or went to another node.
 import type { Clock, Logger, Prng } from '@corral/kit';
 import { FlannelError } from './errors.js';
 import { leaseSeconds } from './lease-registry.js';
@@ -48,7 +48,7 @@ export async function claimSubnet(options: ClaimOptions, preferred?: Subnet): Pr
   throw new FlannelError('E_LOST_RACES', 'Max retries reached trying to acquire a subnet');
 }
 
-/** Resolves to undefined if the leases must be read again. */
+/** Makes one attempt to claim a subnet. Resolves to undefined if the leases have changed and must be read again. */
 async function tryToClaim(
   options: ClaimOptions,
   leases: readonly Lease[],
@@ -81,7 +81,10 @@ async function tryToClaim(
   return (await registry.replace(current, text))?.subnet;
 }
 
-/** If either side has no node ID, the address alone identifies the owner of a lease. */
+/**
+ * Whether a lease with our public address belongs to a different node. That can only be detected if
+ * both nodes have an ID. Otherwise the lease counts as ours.
+ */
 function belongsToOtherNode({ holder: leaseHolder }: Lease, self: LeaseHolder): boolean {
   return (
     leaseHolder?.nodeId !== undefined &&
@@ -116,10 +119,10 @@ async function createLease(
 }
 
 /**
- * Handles another node's lease that has our address. That node is either dead or alive and
- * misconfigured. To find out, modify its lease and wait, because a live node restores its own
- * value. Takes over the lease if it does not, and throws `FlannelError` E_ADDRESS_IN_USE if it
- * does.
+ * Handles a lease of another node that has our public address. That node is either dead, or alive
+ * and misconfigured. To find out which, modifies its lease and waits, because a live node would
+ * restore the value. If the value is restored, throws `FlannelError` E_ADDRESS_IN_USE. Otherwise
+ * takes over the lease.
  */
 async function challengeRival(
   { registry, holder, clock, logger, signal }: ClaimOptions,
@@ -145,7 +148,10 @@ async function challengeRival(
 /** A node picks randomly among this many free subnets, so nodes that start together rarely collide. */
 const candidatesMax = 100;
 
-/** Returns the first free subnets, which overlap none of `taken`. The taken subnets may have any prefix length. */
+/**
+ * Returns the lowest subnets, up to `candidatesMax`, that overlap none of `taken`. The subnets in
+ * `taken` may have any prefix length.
+ */
 export function freeSubnets(config: NetworkConfig, taken: readonly Subnet[]): readonly Subnet[] {
   const { subnetLength: length, subnetMin, subnetMax } = config;
   const size = subnetSize(length);

@@ -4,16 +4,19 @@ import { bridgeAddress } from './subnet-file.js';
 import type { SubnetSettings } from './subnet-file.js';
 
 export type DockerOptionsFormat = {
-  /** Writes one variable per option. */
+  /** Whether to write a separate variable for each option. */
   readonly single: boolean;
-  /** Writes one variable with all options. `before` is its existing value, which is kept as a prefix. */
+  /**
+   * If set, also writes all options to the variable `name`. They are appended to `before`, which is
+   * the variable's existing value.
+   */
   readonly combined?: { readonly name: string; readonly before: string };
   readonly withIpMasq: boolean;
 };
 
 /** Returns the lines of a systemd EnvironmentFile. */
 export function dockerOptions(settings: SubnetSettings, format: DockerOptionsFormat): string {
-  // Only one of flannel and Docker may masquerade.
+  // Docker must masquerade only if flannel does not.
   const ipMasq = `--ip-masq=${!settings.ipMasq}`;
   const options = [
     ['BIP', `--bip=${bridgeAddress(settings.subnet)}`],

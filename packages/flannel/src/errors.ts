@@ -16,7 +16,7 @@ export type FlannelErrorCode =
   | 'E_PROGRAM'
   /** A program that configures the machine's network is not installed. */
   | 'E_NO_PROGRAM'
-  /** The subnet.env file is not one that flanneld wrote. */
+  /** The subnet.env file lacks a variable that flanneld writes, or has an invalid value. */
   | 'E_SUBNET_FILE'
   /** flanneld cannot start with its settings on this machine. */
   | 'E_FLANNELD_CONFIG';

@@ -27,7 +27,7 @@ export class LeaseManager {
   #watching = new AbortController();
   #subnet: Subnet | undefined;
   #otherLeases: readonly Lease[] = [];
-  /** The last problem that was logged. Cleared by the next successful round. */
+  /** The last problem that was logged, so that it is not logged repeatedly. Cleared after a successful claim. */
   #lastProblem: string | undefined;
 
   constructor(options: LeaseManagerOptions) {
@@ -39,13 +39,17 @@ export class LeaseManager {
       gatherMs: 50,
       rest: 9,
       round: () => this.#round(),
-      // This class logs failures itself, because one problem may be followed by a different one.
+      // Disable the task's own logging. `#logProblem` logs failures instead, so that a different
+      // problem is reported even if it directly follows another.
       logger: silentLogger,
       failure: '',
     });
   }
 
-  /** Keeps the lease, so the node gets the same subnet if it returns within a day. */
+  /**
+   * Stops maintaining the lease but does not release it, so the node gets the same subnet if it
+   * returns within a day.
+   */
   async close(): Promise<void> {
     this.#closing.abort();
     this.#watching.abort();
@@ -55,7 +59,8 @@ export class LeaseManager {
   async #round(): Promise<void> {
     const { signal } = this.#closing;
     const preferred = this.#subnet ?? this.#options.previous;
-    // Stop watching first, so that the writes of a claim that fails do not trigger another round.
+    // Stop watching first. A claim that fails may write to leases, and those writes must not
+    // trigger another attempt.
     this.#watching.abort();
     try {
       const claim = await claimSubnet({ ...this.#options, signal }, preferred);
@@ -65,7 +70,8 @@ export class LeaseManager {
     } catch (error) {
       if (signal.aborted) return;
       this.#logProblem(error);
-      // Do not retry right away, which would challenge the node with the same address again.
+      // Rethrowing causes a quick retry. Skip that for an address conflict, where each attempt
+      // modifies the other node's lease again.
       if (!(error instanceof FlannelError && error.code === 'E_ADDRESS_IN_USE')) throw error;
     }
   }

@@ -65,8 +65,8 @@ export class LeaseRegistry {
   }
 
   /**
-   * Returns the updated lease, or undefined if the lease changed after it was read. A reservation
-   * keeps having no TTL.
+   * Replaces the value of a lease and returns the result, or undefined if the lease changed after
+   * it was read. A reservation (a lease without a TTL) stays permanent.
    */
   async replace(lease: Lease, text: string, ttlSeconds = leaseSeconds): Promise<Lease | undefined> {
     const ttl = lease.ttlSeconds === undefined ? undefined : Math.max(1, ttlSeconds);
@@ -76,15 +76,15 @@ export class LeaseRegistry {
     return response === undefined ? undefined : parseLease(response.node);
   }
 
-  /** Does nothing if the lease changed after it was read. */
+  /** Deletes a lease, unless it changed after it was read. */
   async remove({ subnet, modifiedIndex: prevIndex }: Lease): Promise<void> {
     const removal = this.#etcd.keys.delete(this.#leaseKey(subnet), { prevIndex });
     await ignoreErrorCodes([keyNotFound, compareFailed], removal);
   }
 
   /**
-   * Resolves at the first lease change whose index is at least `fromIndex`, which may be in the
-   * past. Also resolves if that history has been cleared, or if `signal` aborts.
+   * Waits for the first lease change at or after `fromIndex`, which may be in the past. Also
+   * resolves if etcd no longer has the history for that index, or if `signal` aborts.
    */
   async nextChange(fromIndex: number, signal: AbortSignal): Promise<void> {
     const changes = this.#etcd.watch(this.#subnetsKey, {

@@ -5,7 +5,7 @@ import type { Subnet } from './subnet.js';
 
 export type LeaseHolder = {
   readonly publicIp: string;
-  /** CoreOS's flannel writes no node ID, and identifies nodes by address alone. */
+  /** Absent in leases of CoreOS's flannel, which identifies nodes by address alone. */
   readonly nodeId?: string | undefined;
   readonly backend?: BackendInfo | undefined;
 };

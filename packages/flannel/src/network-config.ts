@@ -18,7 +18,7 @@ export type NetworkConfig = {
 
 type Fields = ReadonlyMap<string, unknown>;
 
-/** A smaller subnet has no room for a bridge. */
+/** The longest allowed prefix. A smaller subnet has too few addresses for a bridge and a container. */
 const subnetLengthMax = 30;
 
 /** Throws `FlannelError` E_NETWORK_CONFIG for an invalid configuration. Unknown fields are ignored. */

@@ -18,7 +18,8 @@ beforeEach(() => {
 
 describe('claimSubnet', () => {
   it('gives each node a distinct subnet, even when 200 claim at once', async () => {
-    // With this limit, all nodes read the leases before the first one writes.
+    // Requests are queued in order, so every node reads the leases before any node writes one. This
+    // maximizes the races.
     const etcd = withInterceptor(store(), limitConcurrency(8));
     const registry = new LeaseRegistry({ etcd, prefix: network.prefix });
     const addresses = Array.from({ length: 200 }, (_, i) => `10.0.0.${i + 1}`);

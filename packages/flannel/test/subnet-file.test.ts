@@ -1,4 +1,4 @@
-// Tests the files that tell containers their node's subnet.
+// Tests the subnet.env file, and the Docker options that are generated from it.
 import { replaceFile } from '@corral/kit';
 import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

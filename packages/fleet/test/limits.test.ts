@@ -1,4 +1,5 @@
-// Input to fleetctl and fleetd has size limits, and anything within them is parsed in a single pass.
+// Size limits on the input of fleetctl and fleetd. Input within the limits must be parsed in a
+// single pass.
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';

@@ -1,4 +1,4 @@
-// One HTTP/2 connection (RFC 9113). Checks that each frame is allowed at this point, and dispatches it.
+// The server side of one HTTP/2 connection (RFC 9113). Validates each incoming frame and dispatches it.
 import type { Socket } from 'node:net';
 import { FloodGuard } from './guards/flood-guard.js';
 import { FrameReader } from './framing/frame-reader.js';
@@ -24,7 +24,10 @@ import { PingPolicy } from './guards/ping-policy.js';
 import { Sender } from './streams/sender.js';
 import { Streams, connectionWindow, streamWindow } from './streams/streams.js';
 
-/** How much output a client may leave unread, which bounds the replies to its control frames. */
+/**
+ * The connection is closed if the client leaves more output than this unread. Otherwise, replies to
+ * its control frames could pile up without limit.
+ */
 const unreadBytesMax = 4 * 1024 * 1024;
 const keepalivePing = Buffer.from('are you?');
 const drainPing = Buffer.from('the last');
@@ -42,7 +45,10 @@ export class Connection {
   readonly #guard: FloodGuard;
   readonly #streams: Streams;
   readonly #pingPolicy: PingPolicy | undefined;
-  /** The number of stream frames that had been sent when the last PING arrived. */
+  /**
+   * The value of `Sender.streamFrames` when the last PING arrived. It shows whether any stream has
+   * sent a frame since.
+   */
   #streamFramesAtLastPing = 0;
   #isDraining = false;
   #isClosed = false;
@@ -91,8 +97,8 @@ export class Connection {
       this.#finish();
       return;
     }
-    // Calls that are already in transit are still accepted, because they arrive before the PING's
-    // acknowledgment.
+    // Shut down in two steps. The first GOAWAY still admits the calls that are in transit. Once the
+    // client acknowledges the PING, they have all arrived and the final GOAWAY follows.
     this.#sender.sendControlFrame(goAwayFrame(windowMax, http2Error.none, ''));
     this.#sender.sendControlFrame(buildFrame(frameType.ping, 0, 0, drainPing));
   }
@@ -247,8 +253,8 @@ export class Connection {
       if (this.#isDraining && payload.equals(drainPing)) this.#sendFinalGoAway();
       return;
     }
-    // Go clients send a PING whenever they receive data, to measure the connection, so those pings
-    // do not count as a flood.
+    // Go clients send a PING whenever they receive data, to estimate bandwidth. A PING therefore
+    // counts toward the flood limit only if no stream has sent anything since the last one.
     const hasSentToStream = this.#streamFramesAtLastPing !== this.#sender.streamFrames;
     if (!hasSentToStream) this.#guard.count('PING');
     this.#streamFramesAtLastPing = this.#sender.streamFrames;

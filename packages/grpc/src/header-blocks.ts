@@ -6,11 +6,20 @@ import { HpackDecoder, HpackError } from './hpack/decoder.js';
 import type { Services } from './api/methods.js';
 import { RequestHead } from './streams/request-head.js';
 
-/** The protocol's default table size, which does not have to be announced to clients. */
+/**
+ * The size of the HPACK dynamic table. This is the protocol's default, so it does not have to be
+ * announced to clients.
+ */
 const tableBytesMax = 4_096;
-/** Large enough for long auth tokens. This limit is announced to clients. */
+/**
+ * The size limit for a request's headers, which is announced to clients. It is large because auth
+ * tokens can be long.
+ */
 export const headerListBytesMax = 1024 * 1024;
-/** Enough for a header list of the maximum size in frames of normal size. */
+/**
+ * The most frames that one header block may span. It is enough for `headerListBytesMax` in frames
+ * of normal size.
+ */
 const continuationsMax = 128;
 /** Limits on the number and size of cached blocks. */
 const cachedBlocksMax = 100;
@@ -27,7 +36,10 @@ export class HeaderBlocks {
   readonly #services: Services;
   readonly #decoder = new HpackDecoder({ tableBytesMax, listBytesMax: headerListBytesMax });
   readonly #cache = new Map<string, RequestHead>();
-  /** The decoder's change count for which `#cache` is valid. */
+  /**
+   * The value of `HpackDecoder.changes` when `#cache` was last cleared. Any change to the HPACK
+   * table invalidates the cache.
+   */
   #cacheVersion = 0;
   #partial: PartialBlock | undefined;
 

@@ -1,4 +1,4 @@
-// HTTP/2 frames and header blocks, for proxies between a client and a server.
+// Exports the HTTP/2 frame and header utilities for use by proxies.
 export { FrameReader, clientPreface } from './framing/frame-reader.js';
 export type { FrameHandler } from './framing/frame-reader.js';
 export {

@@ -30,7 +30,7 @@ it('sends a unary response as exactly these three frames', async () => {
   ];
 
   expect(frames.map(({ flags, payload }) => `${flags} ${payload.toString('hex')}`)).toEqual([
-    // 16,384 streams, windows of 1 MiB, header lists of 1 MiB
+    // SETTINGS: at most 16,384 streams, a 1 MiB stream window and a 1 MiB header list.
     '0 000300004000000400100000000600100000',
     `4 880f10${Buffer.from('\x10application/grpc').toString('hex')}`,
     '0 00000000026869',

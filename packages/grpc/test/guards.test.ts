@@ -1,5 +1,4 @@
-// Tests the protections against floods and silent clients, which close a connection or refuse a
-// call before it harms others.
+// Tests the protections against clients that flood the server or stop responding.
 import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { frameFlag, buildFrame, frameType } from '../src/framing/frames.js';

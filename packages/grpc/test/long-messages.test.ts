@@ -7,8 +7,8 @@ import { RawClient, dataFrame, numericFrame, headersFrame } from './support/raw-
 import { sendGrpcCall, withPrefix, connectNodeClient, startServer } from './support/server.js';
 
 /**
- * Returns a message of repeating letters, so that each byte reveals its position, generated in
- * chunks of `chunkLength`.
+ * Returns a `LongMessage` that repeats the alphabet in chunks of `chunkLength`. The pattern makes
+ * misplaced bytes visible.
  */
 function alphabetMessage(length: number, chunkLength: number): LongMessage {
   const buffer = Buffer.alloc(chunkLength);
@@ -62,7 +62,10 @@ it.each([
   },
 );
 
-/** Returns a method whose message is practically endless, and counters of its chunks and cancellations. */
+/**
+ * Returns a method that responds with a practically endless message. `counters` records the
+ * generated chunks and the cancellations.
+ */
 function createEndlessMethod(chunkLength = 10_000) {
   const counters = { chunks: 0, cancelled: 0 };
   const unary = (_: Buffer, context: Call): LongMessage => {
@@ -84,7 +87,7 @@ it("generates chunks only as the client's window allows", async () => {
 
   client.send(unaryRequest(1, '/s.S/List'));
   await client.roundTrip();
-  // The initial window is 65,535 bytes.
+  // Seven chunks of 10,000 bytes fill the initial window of 65,535 bytes.
   expect(counters.chunks).toBe(7);
 
   client.send(numericFrame('windowUpdate', 1, 20_000), numericFrame('windowUpdate', 0, 20_000));
@@ -137,7 +140,8 @@ it('yields to the event loop after each write, across connections', async () => 
   }
   clearImmediate(immediate);
 
-  // One iteration has at most the first write of each connection, plus one continued write.
+  // The busiest iteration has three writes: the first on each connection, and one continuation.
+  // Each write takes at most two chunks.
   expect(Math.max(...chunksPerIteration.values())).toBeLessThanOrEqual(6);
 });
 

@@ -34,7 +34,7 @@ export type { SplitLine } from './text/line-splitter.js';
 export { nearestName, editDistance } from './text/nearest-name.js';
 export { toMilliseconds, parseDuration } from './text/duration.js';
 export type { Duration } from './text/duration.js';
-// seams: time, randomness and logging, which tests replace
+// time, randomness and logging, which tests replace with fakes
 export {
   everyUsingTimer,
   setAwakeTimer,

@@ -1,4 +1,5 @@
-// Entry point for backups, and for importing and exporting etcd data. Callers load it on demand.
+// Entry point for backups, and for importing and exporting etcd data. It is separate so that
+// callers can load it on demand.
 export { backUpNewest } from './backup/backup.js';
 export { writeEtcdDataDir, writeForEtcd } from './etcd-data/export-to-etcd.js';
 export type { EtcdFiles } from './etcd-data/export-to-etcd.js';

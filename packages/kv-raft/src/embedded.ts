@@ -16,7 +16,7 @@ export async function startEmbeddedStore(options: {
   readonly prng: Prng;
   readonly logger: Logger;
   readonly pid: number;
-  /** By default, only the v2 API is served. */
+  /** Also serve the v3 API. Defaults to false. */
   readonly enableV3?: boolean;
   readonly onFatal: (error: unknown) => void;
 }): Promise<EmbeddedStore> {
@@ -29,7 +29,7 @@ export async function startEmbeddedStore(options: {
     ['--listen-peer-urls', 'http://127.0.0.1:0'],
     ['--initial-advertise-peer-urls', peerUrl],
     ['--initial-cluster', `embedded=${peerUrl}`],
-    // With quick failover, in-flight requests get their responses before the store stops.
+    // In this mode, in-flight requests get their responses before the store stops.
     ['--failover', 'quick'],
     options.enableV3 === true ? ['--enable-v3'] : [],
   ].flat();

@@ -1,19 +1,19 @@
 // Controls how far a member's heap grows between full garbage collections. By default, V8 lets a
-// store of a few hundred MiB double first, and never releases that memory. But a fixed percentage
-// is too small for a small store under load: collections run back to back, and their threads
-// compete for cores with those that serve clients.
+// heap of a few hundred MiB double, and never releases that memory. A low fixed percentage would
+// hurt a small heap under load: collections would run back to back and take CPU time from clients.
+// So the percentage depends on the heap size.
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import type { Clock } from '@corral/kit';
 
 const headroomBytes = 96 * 1024 * 1024;
 const percentMin = 30;
-/** V8's own maximum. */
+/** The largest growth that V8 allows by default. */
 const percentMax = 300;
 const pollIntervalMs = 500;
 
 /**
- * Applies for the rest of the process. V8 accepts only a percentage, so it is adjusted as the heap
- * size changes.
+ * Keeps adjusting V8's heap growth percentage to the heap size, for the rest of the process. V8
+ * cannot be given a number of bytes.
  */
 export function tuneHeapGrowth(clock: Clock): void {
   let currentPercent = 0;
@@ -21,7 +21,8 @@ export function tuneHeapGrowth(clock: Clock): void {
     if (percent !== currentPercent) setFlagsFromString(`--heap-growing-percent=${percent}`);
     currentPercent = percent;
   };
-  // Start with the minimum, because no timer runs while the member replays its log and the heap grows.
+  // Start with the minimum, because the heap grows while the member replays its log, and no timer
+  // can run to adjust it then.
   setPercent(percentMin);
   const adjust = (): void => setPercent(growthPercent(getHeapStatistics().used_heap_size));
   clock.every(pollIntervalMs, adjust, { background: true });

@@ -1,5 +1,5 @@
-// A member's lifecycle: startup and graceful shutdown, independent of the clock, disk and network.
-// server.ts runs it with sockets, and the simulation without.
+// A member's startup and graceful shutdown. The clock, disk and network are injected: server.ts
+// passes real ones, and the simulation fake ones.
 import { setAwakeTimer } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import type { Failover } from './config/failover.js';
@@ -12,19 +12,22 @@ import type { V3Service } from './api/v2/http/v3-service.js';
 import type { Backend } from './member/common/backend.js';
 
 /**
- * The shutdown grace period with quick failover. etcd instead gives in-flight requests the full
- * request timeout.
+ * How long in-flight requests may take during shutdown in the `quick` failover mode. The `etcd`
+ * mode allows the full request timeout.
  */
 const quickGraceMs = 5_000;
 const transferTimeoutMs = 1_000;
 /**
- * While stopping, keep rejecting new requests until none has arrived for this long, up to
- * `drainTailMsMax`. Otherwise a request that is in transit when its connection closes would get no
- * response.
+ * A stopping member keeps its connections open, and rejects new requests, until none has arrived
+ * for this long (at most `quietWaitMsMax`). Otherwise a request that is already in transit would
+ * get no response.
  */
 const drainTailMs = 100;
 const drainTailMsMax = 1_000;
-/** About how long etcd takes to exit. During this time, v2 clients get a "server stopped" error. */
+/**
+ * How long a stopped member keeps responding to v2 clients with "server stopped". etcd takes about
+ * this long to exit.
+ */
 const shutdownLingerMs = 100;
 /** The interval for polling for readiness and for pending requests. */
 const pollIntervalMs = 5;
@@ -40,7 +43,7 @@ export type MemberLifecycleOptions = {
   readonly makeV3?: ((backend: Backend) => V3Service) | undefined;
   /** Stops accepting client connections, and closes each open one after its current request. */
   readonly refuseClients?: () => void;
-  /** Closes the client listeners. All requests have their responses by then. */
+  /** Closes the client listeners. Called after all requests have received their responses. */
   readonly closeListeners?: () => Promise<void>;
 };
 
@@ -110,8 +113,8 @@ export class MemberLifecycle {
   }
 
   /**
-   * Resolves to true if, after `timeoutMs`, the member is not ready and too few members are
-   * connected to elect a leader. Resolves to false once it is ready.
+   * Detects a start without a quorum. Resolves to true if, after `timeoutMs`, too few members are
+   * connected to elect a leader. Resolves to false once the member is ready.
    */
   async staysAlone(timeoutMs: number): Promise<boolean> {
     const deadline = this.#clock.now() + timeoutMs;
@@ -130,8 +133,8 @@ export class MemberLifecycle {
   }
 
   /**
-   * With the v3 API, clients are drained first and never notice the leadership transfer. Without
-   * it, they are served until another member is the leader, and then get an error.
+   * Shuts down in etcd's order. With the v3 API, open requests finish before the leadership
+   * transfer. Without it, clients are served until the transfer completes, and then get an error.
    */
   async #stopLikeEtcd(graceMs: number): Promise<void> {
     const { app, v3, server } = this;
@@ -148,9 +151,9 @@ export class MemberLifecycle {
   }
 
   /**
-   * Refuses new clients and waits for open requests, while the member keeps participating in the
-   * cluster. A v3 watch never finishes by itself, so it uses up the whole grace period. (etcd,
-   * embed/etcd.go, stopServers)
+   * Stops accepting clients and waits for open requests, while the member keeps participating in
+   * the cluster. An open v3 watch delays this for the whole grace period. (etcd, embed/etcd.go,
+   * stopServers)
    */
   async #drainClients(v3: V3Service, graceMs: number): Promise<void> {
     const deadline = this.#clock.now() + graceMs;

@@ -47,7 +47,7 @@ export type MemberListeners = {
   openToPeers(): void;
   /** Serves metrics and health checks on their dedicated addresses. */
   serveMetrics(lifecycle: MemberLifecycle): void;
-  /** Serves the member probe on the client addresses, before clients are served. */
+  /** Starts serving `memberProbePath` on the client addresses, even before the member is ready for clients. */
   serveProbes(lifecycle: MemberLifecycle): void;
   serveClients(lifecycle: MemberLifecycle, clock: Clock): void;
   /** Stops accepting client connections, and closes each open one after its current request. */
@@ -127,12 +127,12 @@ export async function bindListeners(
   };
 }
 
-/** Until the member is running, close peer connections immediately, so that the peer redials soon. */
+/** Closes a peer connection that arrives before the member is running, so that the peer redials soon. */
 function dropConnection(socket: Socket): void {
   socket.destroy();
 }
 
-/** The HTTP handler of gRPC-only addresses. */
+/** Closes any HTTP/1 connection to an address that serves only gRPC. */
 const dropHttpRequest: RequestListener = ({ socket }) => void socket.destroy();
 
 /** Passes requests for metrics and health checks to `handle`, and responds to all others with 404. */
@@ -173,8 +173,8 @@ async function bindClients(
 }
 
 /**
- * Binds the addresses for monitoring tools, which may be reachable from networks that clients are
- * not allowed on.
+ * Binds `--listen-metrics-urls`. These addresses are for monitoring tools, and may be reachable
+ * from networks where clients are not allowed.
  */
 async function bindMetrics(
   { listenMetricsUrls }: ServerConfig,

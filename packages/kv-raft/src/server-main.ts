@@ -12,10 +12,10 @@ import { startMember } from './server.js';
 import type { StartOptions } from './bootstrap/start-options.js';
 import type { MemberDirs } from './disk/data-dir.js';
 
-/** A removed member keeps running briefly, so that it can send the response to its removal. */
+/** A removed member keeps running for this long, so that it can respond to the request that removed it. */
 const removedGraceMs = 1_000;
 
-/** If `file` is given, the settings come from that configuration file. */
+/** Starts the server process. If `file` is given, the settings come from that configuration file. */
 export async function runServer(program: Program, file?: ConfigFile): Promise<void> {
   const config = configOrExit(readConfig(process.argv.slice(2), process.env, program, file));
   const { server, context } = initServerProcess(config);
@@ -44,7 +44,7 @@ export async function runServer(program: Program, file?: ConfigFile): Promise<vo
   }
 }
 
-/** Returns a function that stops what was started. */
+/** Starts a member or a proxy, and returns a function that stops it. */
 async function startMemberOrProxy(
   options: StartOptions,
   graceMs: number,
@@ -57,8 +57,8 @@ async function startMemberOrProxy(
 }
 
 /**
- * `dataDir` and `walDir` are the directories that the member really uses, which can differ from
- * those in `config`.
+ * Logs that the member was removed, and which directories to delete. They can differ from those in
+ * `config` after an import from etcd.
  */
 function explainRemoval({ config, logger }: StartOptions, { dataDir, walDir }: MemberDirs): void {
   logger.error('the member has been permanently removed from the cluster');

@@ -35,9 +35,9 @@ import { boundAddress } from './peer/peer-listeners.js';
 import { PeerTransport } from './peer/peer-transport.js';
 
 /**
- * A message that carries only the commit index, and its reply, cost each side one wakeup per write,
- * which is as much as the write itself. This delay lets the index travel with the next entries
- * under load. It must be short, because local reads on followers are staler by the same amount.
+ * How long the leader delays a new commit index, so that under load it can be sent with the next
+ * entries. A separate message and its reply would cost as much as the write itself. The delay must
+ * be short, because it makes local reads on followers staler.
  */
 const commitDelayMs = 1;
 
@@ -96,8 +96,8 @@ export async function startMember(
 }
 
 /**
- * Returns the configuration with the directories to use. These are the configured ones, unless they
- * hold or once held the data of a real etcd.
+ * Returns the configuration with the data directories to use. If the configured directory holds or
+ * once held a real etcd's data, these are the directories that it is imported into.
  */
 async function resolveDataDirs(options: StartOptions): Promise<ServerConfig> {
   const { config } = options;
@@ -179,8 +179,8 @@ async function startLifecycle(
 }
 
 /**
- * Resolves when the member is ready. With `startsAlone`, it also resolves after an election timeout
- * without a quorum.
+ * Starts serving, and resolves when the member is ready. With `startsAlone`, it also resolves if
+ * there is still no quorum after an election timeout.
  */
 async function serve(
   lifecycle: MemberLifecycle,
@@ -200,7 +200,8 @@ async function serve(
     if (!servesAlone) listeners.serveClients(lifecycle, clock);
     logger.info('ready to serve client requests', { clientUrls });
   });
-  // Avoid an unhandled rejection. A member that stops also reports that in other ways.
+  // Avoid an unhandled rejection if this function returns without awaiting `ready`. The member
+  // reports its failure elsewhere.
   ready.catch(() => undefined);
   if (!startsAlone || !(await lifecycle.staysAlone(electionMs))) return ready;
   const consequence = servesAlone
@@ -251,8 +252,8 @@ async function createLifecycle(components: MemberComponents): Promise<MemberLife
   const v3 = config.enableV3
     ? (await import('./api/v3/v3-api.js')).prepareV3(v3Options)
     : undefined;
-  // Do not await anything between here and the creation of the transport. A peer that connected in
-  // between would get no response.
+  // Do not await anything between here and the creation of the transport, or a peer that connects
+  // in between would get no response.
   listeners.openToPeers();
   const lifecycle: MemberLifecycle = new MemberLifecycle({
     server: serverOptions(components, v3?.machine, () => lifecycle.server.backend),
@@ -339,7 +340,7 @@ function serverOptions(
   };
 }
 
-/** Runs a function after the pending input. */
+/** Runs a function after pending I/O has been handled. */
 function defer(run: () => void): void {
   setImmediate(run);
 }

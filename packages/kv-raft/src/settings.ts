@@ -1,5 +1,5 @@
-// Pure functions that predict, before a store starts, how it will treat the settings that a cluster
-// passes to it.
+// Checks the settings that a cluster passes to its stores, before they start: whether each is valid
+// and has an effect. All functions are pure.
 import {
   nearestName,
   parseGoBoolean,
@@ -14,11 +14,11 @@ import { changedFeatures, featureNames } from './config/features.js';
 import { etcd, etcd2, etcd2WithV3 } from './config/flags.js';
 
 export type SettingVerdict =
-  // The setting takes effect.
+  // The setting is valid and takes effect.
   | { readonly kind: 'counts' }
-  /** The store rejects the value. `wanted` describes a valid one. */
+  /** The value is invalid. `wanted` describes the expected format. */
   | { readonly kind: 'wrong'; readonly wanted: string }
-  /** The setting is specific to each member, or is a legacy flag that the store handles itself. */
+  /** The setting differs for each member, or is a legacy flag that the store checks itself. */
   | { readonly kind: 'own' }
   // The setting has no effect, for the reason in `why`.
   | { readonly kind: 'idle'; readonly why: string }
@@ -57,7 +57,7 @@ export function resolveSettingName(text: string): string {
 export { flagToEnvVar };
 
 export function checkSetting(name: string, value: string, store: StoreKind): SettingVerdict {
-  // The store itself reports how it handles the flags of older etcd versions.
+  // Do not check the flags of older etcd versions here. The store itself reports how it handles them.
   if (legacyFlagNames.has(name)) return { kind: 'own' };
   const flag = flags.get(name);
   if (flag === undefined || name === 'version') {
@@ -85,7 +85,10 @@ export function needsV3(name: string): boolean {
   return flags.has(name) && name !== 'enable-v2' && !etcd2.flags.some((flag) => flag.name === name);
 }
 
-/** Returns why the changed feature gates have no effect in Corral, if any are changed. */
+/**
+ * Explains why the feature gates that `text` changes have no effect in Corral. Returns undefined if
+ * it changes none.
+ */
 function explainIneffectiveFeatures(text: string): string | undefined {
   const reasons = new Set(changedFeatures(text).map(({ idle = '' }) => idle));
   return reasons.size === 0 ? undefined : [...reasons].join('; ');

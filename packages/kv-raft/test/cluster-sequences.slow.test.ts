@@ -19,7 +19,10 @@ import { startOptions, temporaryDirectory } from './support/member.js';
 import { cleanEnvironment, stopChild, hasEtcd } from './support/programs.js';
 
 type Cluster = AsyncDisposable & { readonly urls: readonly string[] };
-/** An address that nothing listens on. A member is added there to probe whether the cluster accepts changes. */
+/**
+ * An address that nothing listens on. Adding a member with this URL tests whether the cluster
+ * accepts changes yet.
+ */
 const probeUrl = 'http://127.0.0.1:9';
 
 type StartMembers = (
@@ -55,8 +58,8 @@ async function startCluster(start: StartMembers, strict: boolean): Promise<Clust
   const directory = await temporaryDirectory();
   const members = await planCluster(directory.path, ['a', 'b', 'c']);
   const urls = members.map(({ url }) => url);
-  // The last member is removed later, so start it only after another one leads. A cluster that
-  // loses its leader rejects changes for a while.
+  // The sequences remove the last member, so it must not be the leader: losing the leader would
+  // block changes for a while. Start it only after the others have elected one.
   const stops = [await start(members.slice(0, -1), strict)];
   await poll(async () => ((await hasLeader(urls[0]!)) ? true : undefined), {
     what: 'a leader',
@@ -83,7 +86,10 @@ async function hasLeader(url: string): Promise<boolean> {
   return response?.status === 200;
 }
 
-/** Returns true if every member lists exactly a, b and c. A follower may learn of a change late. */
+/**
+ * Returns true if every member lists exactly a, b and c. All are asked, because a follower may
+ * learn of a change late.
+ */
 async function allListThreeMembers(urls: readonly string[]): Promise<true | undefined> {
   for (const url of urls) {
     const { body } = (await get(url, '/v2/members').catch(() => undefined)) ?? { body: '' };
@@ -93,7 +99,7 @@ async function allListThreeMembers(urls: readonly string[]): Promise<true | unde
   return true;
 }
 
-/** Returns the IDs of leftover probe members, whose addition was acknowledged late or whose removal failed. */
+/** Returns the IDs of the test members that earlier `isReady` calls added at `probeUrl` and failed to remove. */
 async function listProbeMembers(url: string): Promise<readonly string[]> {
   const members = await listMembers(url);
   return members.flatMap(({ id, peerURLs }) => (peerURLs.includes(probeUrl) ? [id] : []));
@@ -125,7 +131,7 @@ async function isReady(urls: readonly string[]): Promise<true | undefined> {
   return true;
 }
 
-/** Keeps only the status line of marked steps, whose response text differs between etcd and Corral. */
+/** Reduces the responses of steps that are marked as differing between etcd and Corral to their status line. */
 function trimMarkedToStatus(sequence: Sequence): Sequence {
   const responses = sequence.steps.map((step) =>
     step.response.slice(0, isMarked(step) ? 1 : undefined),

@@ -47,7 +47,7 @@ function firstSegmentPath(cluster: ProcessCluster, name: string): string {
 describe.runIf(canInject)('one of three members with a failing disk', () => {
   const sharedCluster = ProcessCluster.forSuite(['one', 'two', 'three']);
 
-  /** Restarts the first member of the shared cluster with an injected disk fault. */
+  /** Restarts member "one" of the shared cluster under strace, which injects `fault` into its system calls. */
   async function injectFault(
     fault: string,
   ): Promise<{ readonly cluster: ProcessCluster; readonly broken: MemberProcess }> {
@@ -102,12 +102,13 @@ describe.runIf(canInject)('one of three members with a failing disk', () => {
       };
 
       while (!hasLogged('disk is full: writes are refused')) await write();
-      // The full member misses these writes, and retries its disk by itself.
+      // The member with the full disk cannot save these writes, and keeps retrying on its own.
       for (let i = 0; i < 20; i += 1) await write();
       await vi.waitUntil(() => hasLogged('disk has space again'), { timeout: timeoutMs });
 
       await cluster.waitUntilServing('one');
-      // strace counts calls per thread, so another thread may still have failures to come.
+      // Retry the write, because strace counts calls per thread and may still inject errors into
+      // another one.
       await vi.waitUntil(() => cluster.put('one', 'after', 'it'), { timeout: timeoutMs });
       expect(await findMissingKeys(cluster, 'one', [...acknowledged, 'after'])).toEqual([]);
     },
@@ -123,8 +124,8 @@ describe.runIf(canInject)('one of three members whose disk is full at startup', 
       const cluster = ProcessCluster.forTest(['one', 'two', 'three']);
       const nextSegment = join(cluster.dataDir('one'), 'member', 'wal', 'next.tmp');
       const fault = 'inject=pwrite64:error=ENOSPC';
-      // Let another member lead. A leader with a full disk transfers leadership, which can lose a
-      // write, as in etcd.
+      // Start the healthy members first, so that one of them leads. A leader with a full disk would
+      // transfer leadership, which can lose a write, as in etcd.
       cluster.start('two');
       cluster.start('three');
       await Promise.all(['two', 'three'].map((name) => cluster.waitUntilServing(name)));

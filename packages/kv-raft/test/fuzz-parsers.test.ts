@@ -1,7 +1,7 @@
 // Fuzzes every parser of untrusted bytes with mutations of valid input. A parser must finish
-// quickly, and either accept the input or throw a coded error. Checksums are recomputed, or no
-// mutation would get past them. PARSER_FUZZ sets the number of rounds, and FUZZ_SEED reproduces a
-// run.
+// quickly, and either accept the input or throw an error with a code. Checksums are recomputed, so
+// that the mutations reach the parser. PARSER_FUZZ sets the number of rounds, and FUZZ_SEED
+// reproduces a run.
 import { crc32 } from 'node:zlib';
 import { randomPrng, seededPrng } from '@corral/kit';
 import type { Prng } from '@corral/kit';
@@ -44,7 +44,10 @@ import { lastSegment, findRecords } from './support/segments.js';
 
 const rounds = Number(process.env['PARSER_FUZZ'] ?? 3_000);
 const seed = Number(process.env['FUZZ_SEED'] ?? randomPrng().below(2 ** 31));
-/** Longer than any parser should take, even while other tests are running. */
+/**
+ * A parse that takes longer than this counts as a failure. It is generous, because other tests run
+ * concurrently.
+ */
 const slowMs = 1_000;
 
 const edgeBytes = [0, 1, 0x7f, 0x80, 0xff];
@@ -74,7 +77,7 @@ function mutate(bytes: Buffer, prng: Prng): Buffer {
 
 type Parser = (bytes: Buffer) => unknown;
 
-/** Returns up to five failures: errors without a code, and slow runs. */
+/** Runs `parse` on mutated samples, and returns up to five failures: errors without a code, and slow runs. */
 async function fuzz(
   samples: readonly Buffer[],
   parse: Parser,
@@ -294,7 +297,7 @@ describe(`parsers with mutated input (PARSER_FUZZ=${rounds} FUZZ_SEED=${seed})`,
   });
 });
 
-/** Returns a disk that only lists directories, plus the methods in `overrides`. */
+/** Returns a partial `DiskFs` with only `list` and the methods in `overrides`. */
 function diskWith(disk: MemoryDisk, overrides: Partial<DiskFs>): DiskFs {
   return { list: (dir: string) => disk.list(dir), ...overrides } as unknown as DiskFs;
 }

@@ -13,8 +13,8 @@ import { hasEtcd, startEtcd } from './support/programs.js';
 
 const requests = Number(process.env['FUZZ_REQUESTS'] ?? 2_000);
 /**
- * The number of server pairs that run concurrently, each with its own seed. This helps because most
- * of the time is spent waiting.
+ * The number of Corral and etcd pairs that are fuzzed concurrently, each with its own seed. This
+ * speeds up the test, which mostly waits for I/O.
  */
 const lanes = Number(process.env['FUZZ_LANES'] ?? 1);
 const seed = Number(process.env['FUZZ_SEED'] ?? randomPrng().below(2 ** 31));

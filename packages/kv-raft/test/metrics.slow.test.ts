@@ -15,7 +15,10 @@ import { idleBackend } from './support/fake-backend.js';
 import { startSingleMember } from './support/member.js';
 import { hasEtcd, startEtcd } from './support/programs.js';
 
-/** Metrics of features that Corral does not have, and those added by the Prometheus client library. */
+/**
+ * Matches the etcd metrics that do not apply to Corral: those of missing features, and those of the
+ * Go Prometheus client.
+ */
 const inapplicablePattern = /_grpc_proxy_|^go_|go_version|^promhttp_|^process_network_/;
 
 function parseMetricNames(text: string): readonly string[] {
@@ -23,8 +26,8 @@ function parseMetricNames(text: string): readonly string[] {
 }
 
 /**
- * Reads a list of Corral's metric names. A "- " prefix marks a metric that etcd 3.4 to 3.6 has and
- * Corral lacks (docs/store.md).
+ * Reads a list of metric names, one per line. A "- " prefix marks a metric that etcd 3.4 to 3.6 has
+ * and Corral lacks (docs/store.md).
  */
 function readNameList(file: string): readonly string[] {
   return readFileSync(join(import.meta.dirname, file), 'utf8')

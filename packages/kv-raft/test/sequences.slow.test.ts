@@ -20,10 +20,7 @@ const sequences = new Map(
 const sequencesOf = (file: string): readonly Sequence[] => sequences.get(file) ?? [];
 type Responses = Awaited<ReturnType<Player['play']>>;
 
-/**
- * Whether a sequence is slow, because it waits for a key to expire or creates users, whose
- * passwords take time to hash.
- */
+/** Whether a sequence is slow enough to get its own server: it waits for a key to expire, or hashes passwords. */
 function needsDedicatedServer({ steps }: Sequence): boolean {
   return steps.some(
     ({ request, response }) =>
@@ -82,8 +79,9 @@ it('has at least 400 sequences, with unique names', () => {
 });
 
 /**
- * Plays the sequences of a `describe` block in order on one shared server. Slow sequences run
- * concurrently, each on a dedicated server, because every write affects the store index.
+ * Returns a function that plays a sequence on a server that the `describe` block shares. Slow
+ * sequences run in the background on their own servers, because their writes would change the
+ * shared server's index.
  */
 function createPlayer(
   start: () => Promise<AsyncDisposable & { readonly url: string }>,
@@ -109,7 +107,7 @@ function createPlayer(
     );
     for (const [i, sequence] of slowSequences.entries()) {
       const responses = players[i]!.play(sequence, options);
-      // The sequence's own test reports any failure.
+      // Avoid an unhandled rejection. The test of this sequence awaits the promise later.
       responses.catch(() => undefined);
       concurrentRuns.set(sequence, responses);
     }

@@ -7,19 +7,19 @@ import { expect, it } from 'vitest';
 const srcDir = join(import.meta.dirname, '../src');
 const readme = readFileSync(join(srcDir, 'README.md'), 'utf8');
 
-/** A file of another package starts with that package's name. */
+/** Resolves a path from the README. It is relative to src/, unless it starts with the name of another package. */
 function resolvePath(file: string): string {
   return join(srcDir, file.includes('/src/') ? '../..' : '.', file);
 }
 
-/** Whether `source` declares `name`, which is a function, a class, or `owner.method` for a method of either. */
+/** Whether `source` declares `name`, which is a function, a class, or a method written as `owner.method`. */
 function declares(source: string, name: string): boolean {
   const [outer = '', inner] = name.split('.');
   const declaration = new RegExp(`^(export )?(async )?(function|class) ${outer}\\b[^]*?^}$`, 'm');
   const body = declaration.exec(source)?.[0];
   if (body === undefined || inner === undefined) return body !== undefined;
-  // Class methods are indented once, and the methods of an object that a function returns twice. A
-  // line that ends with `;` is a call.
+  // Find the method by its indentation: two spaces in a class, or four in an object that a function
+  // returns. Skip lines that end with `;`, which are calls.
   const indent = body.split('\n')[0]?.includes('class ') === true ? 2 : 4;
   const method = `^ {${indent}}(async |readonly )?${inner}([(<]|: .* =>).*(?<!;)$`;
   return new RegExp(method, 'm').test(body);

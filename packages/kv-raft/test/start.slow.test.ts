@@ -160,7 +160,8 @@ describe('stopping a member with quick failover', () => {
     const inFlight = Array.from({ length: 50 }, (_unused, i) =>
       sendForm(url, 'PUT', `/v2/keys/flight/${i}`, 'value=1'),
     );
-    // A request with an incomplete body. The member keeps running until it has responded to it.
+    // Start a request without sending its body, which keeps the stopping member running until it
+    // completes.
     const unfinished = request(`${url}/v2/keys/flight/unfinished`, {
       method: 'PUT',
       headers: { expect: '100-continue', 'content-length': '7' },

@@ -30,7 +30,7 @@ it('a stopping member keeps serving open requests, closes idle connections and r
   partialRequest.write(body.slice(0, 9));
   const [socket] = (await once(partialRequest, 'socket')) as [Socket];
   await once(socket, 'connect');
-  // Once this call returns, the member has read the partial request.
+  // This round trip ensures that the member has read the start of the partial request.
   await otherClient.call('put', { key: 'other', value: 'v' });
 
   const stopped = member.stop({ graceMs: longGraceMs });

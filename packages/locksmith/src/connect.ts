@@ -19,10 +19,10 @@ export type ConnectDependencies = {
   readonly stderr: (text: string) => void;
 };
 
-/** Long enough to outlast a leader election. */
+/** The request timeout, which is long enough to outlast a leader election. */
 const timeoutMs = 5_000;
 
-/** Throws TlsFilesError if the certificate files are unusable. */
+/** Creates an etcd client from the options. Throws TlsFilesError if the certificate files are unusable. */
 export function connect(
   options: Options,
   { environment, clock, stderr }: ConnectDependencies,

@@ -2,7 +2,10 @@
 import { CodedError } from '@corral/kit';
 
 export type LocksmithErrorCode =
-  /** The lock's key has a value that clients must not modify. The message says how to repair it. */
+  /**
+   * The lock's value in etcd is invalid or inconsistent, so clients must not modify it. The message
+   * says how to repair it.
+   */
   | 'E_LOCK_VALUE'
   /** Every attempt to update the lock lost a race with another client. */
   | 'E_LOCK_RACES'

@@ -1,17 +1,16 @@
-// Records since when and why each machine holds the reboot lock. These notes are stored next to the
-// lock, where the original locksmith clients do not look, because the lock's own value has no
-// fields for them.
+// Records when and why each machine acquired the reboot lock. The lock's value has no fields for
+// this, so each note is a separate key next to the lock, which the original locksmith ignores.
 import { EtcdApiError } from '@corral/etcd-client';
 import type { CallOptions, EtcdClient } from '@corral/etcd-client';
 import { escapeKeySegment } from './lock-keys.js';
 
 export type HolderNote = {
-  /** Milliseconds since the Unix epoch. */
+  /** When the lock was acquired, in milliseconds since the Unix epoch. */
   readonly since: number;
   readonly reason: string;
   /**
-   * The program that will release the lock when it is done with the machine. That machine's
-   * locksmithd must not release it.
+   * The name of the program that will release the lock when it is done with the machine. If set,
+   * the machine's locksmithd must not release it.
    */
   readonly releasedBy?: string;
 };
@@ -25,7 +24,10 @@ export class HolderNotes {
     this.#dir = `${lockDir}/holders`;
   }
 
-  /** Returns one note per ID, or undefined where there is none or the user may not read it. */
+  /**
+   * Returns the note of each machine ID. An element is undefined if there is no note, or the user
+   * may not read it.
+   */
   async read(
     ids: readonly string[],
     options: CallOptions,
@@ -43,7 +45,7 @@ export class HolderNotes {
     });
   }
 
-  /** Best effort: errors are ignored, because the lock is valid without its note. */
+  /** Saves a machine's note. Errors are ignored, because the lock is valid without it. */
   async write(id: string, { since, ...note }: HolderNote): Promise<void> {
     const value = JSON.stringify({ since: new Date(since).toISOString(), ...note });
     await this.#keys.set(this.#keyOf(id), value).catch(() => undefined);

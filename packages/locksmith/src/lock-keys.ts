@@ -24,13 +24,19 @@ export function parseGroupName(dir: string): string | undefined {
   }
 }
 
-/** Escapes any ID as a single key segment that is neither a relative path nor hidden from listings. */
+/**
+ * Escapes an ID for use as one segment of an etcd key. A leading `.` or `_` is escaped too, because
+ * etcd would treat it as a relative path or a hidden key.
+ */
 export function escapeKeySegment(id: string): string {
   if (id === '') return '%';
   return queryEscape(id).replace(/^[._]/, (first) => (first === '.' ? '%2E' : '%5F'));
 }
 
-/** Matches Go's url.QueryEscape. The client escapes the result again, so etcd stores it literally. */
+/**
+ * Escapes text like Go's url.QueryEscape. The etcd client escapes the key again, so the escape
+ * sequences become part of the stored key.
+ */
 function queryEscape(text: string): string {
   return encodeURIComponent(text)
     .replace(/[!'()*]/g, (char) => `%${char.charCodeAt(0).toString(16).toUpperCase()}`)

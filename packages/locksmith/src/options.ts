@@ -1,5 +1,5 @@
-// Parses the options that locksmithctl and locksmithd share. Go-style flags override environment
-// variables. The names match locksmith 0.6. No I/O.
+// Parses the options that locksmithctl and locksmithd share. Flags use Go's syntax and override
+// environment variables. The names match locksmith 0.6. No I/O.
 import { goFlagsMessage, parseGoBoolean, parseGoFlags } from '@corral/kit';
 
 export type Option = {
@@ -71,7 +71,10 @@ export function readOptions(
   return { kind: 'parsed', options: values, rest: parsed.flags.rest };
 }
 
-/** Returns one help row per option: the flag, and its description with its environment variable. */
+/**
+ * Returns one row of the help text per option. A row holds the flag, and its description followed
+ * by its environment variable.
+ */
 export function optionHelpRows(prefix: VariablePrefix): readonly (readonly [string, string])[] {
   return options.map((option) => {
     const { name, kind, usage } = option;
@@ -80,7 +83,7 @@ export function optionHelpRows(prefix: VariablePrefix): readonly (readonly [stri
   });
 }
 
-/** Returns an option's environment variable. Switches are not read from the environment. */
+/** Returns the name of an option's environment variable. Boolean options have none. */
 function variableName({ name }: Option, prefix: VariablePrefix): string {
   return `${prefix}_${name.toUpperCase().replaceAll('-', '_')}`;
 }

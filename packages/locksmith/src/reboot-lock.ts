@@ -42,7 +42,7 @@ export type LockResult =
   /** `taken` means newly acquired. `held` means that the machine already held the lock. */
   { readonly kind: 'taken' | 'held' } | LockFull;
 
-/** No slot was free as of `etcdIndex`. */
+/** The result of a lock attempt when no slot was free. `etcdIndex` is the etcd index at that time. */
 export type LockFull = {
   readonly kind: 'full';
   readonly available: number;
@@ -102,10 +102,11 @@ export class RebootLock {
   }
 
   /**
-   * Acquires a slot for a machine. `reason` is a human-readable note. With `releasedBy`, that
-   * program also takes over a slot that the machine already holds. Like all changes, rejects with
-   * LocksmithError (E_LOCK_VALUE or E_LOCK_RACES) or with a client error. The signal only aborts
-   * reads and retry delays, because an aborted write would have an unknown outcome.
+   * Acquires a slot for machine `id`, and records the human-readable `reason`. If the machine
+   * already holds a slot, `releasedBy` transfers it to that program.
+   *
+   * Like all updates, rejects with LocksmithError (E_LOCK_VALUE or E_LOCK_RACES) or with a client
+   * error. The signal aborts reads and retry delays but not writes, whose outcome would be unknown.
    */
   async lock(id: string, reason: string, options: LockOptions = {}): Promise<LockResult> {
     const { releasedBy, ...callOptions } = options;
@@ -121,7 +122,7 @@ export class RebootLock {
     return { kind: isHeld ? 'held' : 'taken' };
   }
 
-  /** Resolves when the lock has changed since it was found full, or when the signal aborts. */
+  /** Waits until the lock changes after the given failed attempt, or until the signal aborts. */
   async changed(
     { etcdIndex }: LockFull,
     { signal }: { readonly signal: AbortSignal },
@@ -129,7 +130,7 @@ export class RebootLock {
     await this.#etcd.watch(this.#key, { waitIndex: etcdIndex + 1, signal }).next();
   }
 
-  /** Returns false if the machine did not hold the lock. */
+  /** Releases the machine's slot. Returns false if the machine did not hold the lock. */
   async unlock(id: string, options: CallOptions = {}): Promise<boolean> {
     const { kind } = await this.#update(
       (current) => (hasHolder(current, id) ? withoutHolder(current, id) : current),
@@ -139,7 +140,7 @@ export class RebootLock {
     return kind === 'written';
   }
 
-  /** Resolves to the previous maximum. */
+  /** Sets how many machines may hold the lock at once. Resolves to the previous maximum. */
   async setMax(max: number, options: CallOptions = {}): Promise<number> {
     const { before } = await this.#update(
       (current) => (current.max === max ? current : withMax(current, max)),
@@ -149,8 +150,8 @@ export class RebootLock {
   }
 
   /**
-   * Updates the lock by compare-and-swap, with retries. `change` returns the new value, its
-   * argument if there is nothing to do, or undefined to reject the update.
+   * Updates the lock by compare-and-swap, with retries. `change` maps the current value to the new
+   * one. It returns its argument if there is nothing to do, or undefined to reject the update.
    */
   async #update(
     change: (current: Semaphore) => Semaphore | undefined,
@@ -164,7 +165,8 @@ export class RebootLock {
         throw new LocksmithError('E_LOCK_VALUE', this.#describeInconsistency(before, text));
       const after = change(before);
       if (after === undefined) return { kind: 'rejected', before, etcdIndex };
-      // If an earlier attempt had an unknown outcome, it may have made this change.
+      // Nothing is left to do. If an earlier write had an unknown outcome, it presumably succeeded,
+      // so report that write.
       if (after === before) return unconfirmed ?? { kind: 'unchanged', before, etcdIndex };
       try {
         const condition = index === undefined ? { prevExist: false } : { prevIndex: index };

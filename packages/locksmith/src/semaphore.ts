@@ -1,18 +1,24 @@
-// The reboot lock's value: its JSON encoding, byte for byte as locksmith writes it, and its state
-// changes. No I/O.
+// The semaphore that is stored as the reboot lock's value. Its JSON encoding matches the original
+// locksmith byte for byte. No I/O.
 import { goJson } from '@corral/kit';
 
 export type Semaphore = {
   /** The number of free slots. Negative if there are more holders than `max`. */
   readonly semaphore: number;
   readonly max: number;
-  /** Sorted bytewise, because locksmith clients use binary search. Null until the lock has had a holder. */
+  /**
+   * The IDs of the machines that hold the lock, or null if none ever has. Sorted bytewise, because
+   * the original locksmith uses binary search.
+   */
   readonly holders: readonly string[] | null;
 };
 
 export const initialSemaphore: Semaphore = { semaphore: 1, max: 1, holders: null };
 
-/** Returns undefined if `text` is not a semaphore. As in Go, missing fields default to 0 or null. */
+/**
+ * Parses the lock's value, or returns undefined if it is not a semaphore. As in Go, missing fields
+ * default to 0 or null.
+ */
 export function parseSemaphore(text: string): Semaphore | undefined {
   const json = tryParseJson(text);
   if (typeof json !== 'object' || json === null || Array.isArray(json)) return undefined;
@@ -43,7 +49,7 @@ export function withoutHolder({ semaphore, max, holders }: Semaphore, id: string
   return { semaphore: semaphore + 1, max, holders: sortBytewise(remaining) };
 }
 
-/** Keeps all current holders, even if there are more than the new maximum. */
+/** Changes the maximum. Current holders keep their slots, even if there are more of them than `newMax`. */
 export function withMax({ semaphore, max, holders }: Semaphore, newMax: number): Semaphore {
   return { semaphore: semaphore + newMax - max, max: newMax, holders };
 }

@@ -7,8 +7,8 @@ import type { UpdateStatus } from './update-status.js';
 const fileBytesMax = 64 * 1024;
 
 /**
- * Throws LocksmithError (E_UPDATE_STATUS) if the content is invalid. A missing file means idle, and
- * other file system errors are passed through.
+ * Reads the status file. A missing file means idle. Throws LocksmithError (E_UPDATE_STATUS) if the
+ * content is invalid, and passes other file system errors through.
  */
 export function loadStatus(path: string): UpdateStatus {
   try {

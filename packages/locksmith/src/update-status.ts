@@ -1,10 +1,13 @@
-// The text format of update_engine's status, which is stored in a file on the node. Whatever
-// updates the node, from inside or outside, writes the file, and locksmithd reads it to decide when
-// to reboot. No I/O.
+// Parses and formats a node's update status file, which uses update_engine's text format. Any
+// program that updates the node writes this file, from inside or outside the node. locksmithd reads
+// it to decide when to reboot. No I/O.
 import { escapeControls } from '@corral/kit';
 import { LocksmithError } from './errors.js';
 
-/** Readers watch this file, so replace it atomically. A missing file means `idleUpdate`. */
+/**
+ * The path of the status file. Writers must replace it atomically, because readers watch it. A
+ * missing file means `idleUpdate`.
+ */
 export const updateStatusFile = '/run/update-engine/status';
 
 export const updateOperations = [
@@ -23,7 +26,7 @@ export type UpdateStatus = {
   readonly operation: (typeof updateOperations)[number];
   /** Time of the last check in milliseconds since the Unix epoch, or 0 for never. The file stores whole seconds. */
   readonly checkedAt: number;
-  /** From 0 to 1. */
+  /** The progress of the update, from 0 to 1. */
   readonly progress: number;
   readonly newVersion: string;
   /** Size of the update in bytes. */
@@ -49,7 +52,10 @@ NEW_SIZE=${newSize}
 `;
 }
 
-/** Missing fields get their values from `idleUpdate`. Throws LocksmithError (E_UPDATE_STATUS). */
+/**
+ * Parses the text of a status file. Missing fields get their values from `idleUpdate`. Throws
+ * LocksmithError (E_UPDATE_STATUS).
+ */
 export function readUpdateStatus(text: string): UpdateStatus {
   const fields = new Map(
     text.split('\n').map((line) => {

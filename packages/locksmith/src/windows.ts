@@ -5,7 +5,7 @@ import type { Clock } from '@corral/kit';
 import { LocksmithError } from './errors.js';
 
 export type RebootWindow = {
-  /** 0 is Sunday. Undefined means every day. */
+  /** The day of the week (0 is Sunday), or undefined for every day. */
   readonly weekday: number | undefined;
   readonly hour: number;
   readonly minute: number;

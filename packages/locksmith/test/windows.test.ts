@@ -8,7 +8,7 @@ beforeEach(() => {
   vi.stubEnv('TZ', 'Europe/Berlin');
 });
 
-/** Returns the current or next period at `now`. Both are in UTC. */
+/** Formats the start and end of the window that is current or next at `now`. `now` and the result are in UTC. */
 function formatPeriod(now: string, start: string, length: string): string {
   const window = parseWindow(start, length);
   if (window === undefined) throw new Error('no window');

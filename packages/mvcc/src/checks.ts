@@ -46,8 +46,9 @@ export function checkWatch(request: WatchCreateRequest): MvccError | undefined {
 }
 
 /**
- * `maxOps` limits the longest of the transaction's compare, success and failure lists. A nested
- * transaction may use what its parent's longest list leaves over.
+ * Validates a transaction and its operations. `maxOps` limits the length of its compare, success
+ * and failure lists. A nested transaction's limit is `maxOps` minus the length of its parent's
+ * longest list.
  */
 export function checkTxn(request: TxnRequest, maxOps: number): MvccError | undefined {
   return (
@@ -57,7 +58,10 @@ export function checkTxn(request: TxnRequest, maxOps: number): MvccError | undef
   );
 }
 
-/** Skips the full check for branches with fewer than two changes, which is the common case. */
+/**
+ * Rejects a branch that writes the same key twice. Most branches have fewer than two writes, and
+ * skip the full check.
+ */
 function checkOverlaps(branch: readonly RequestOp[]): MvccError | undefined {
   let changes = 0;
   for (const { requestRange, requestTxn } of branch) {
@@ -97,8 +101,9 @@ type Changes = {
 
 /**
  * Collects a branch's puts and deletions, and rejects a key that is put twice, or both put and
- * deleted. As in etcd, two overlaps go undetected: an open-ended deletion, and a deletion in a
- * nested transaction after the nested transaction with the put.
+ * deleted. As in etcd, two conflicts go undetected:
+ * - a put inside a deleted range that has no end;
+ * - a put in one nested transaction, and a deletion in a later one.
  */
 function collectChanges(branch: readonly RequestOp[]): Changes {
   const directRanges: KeyRange[] = [];

@@ -59,11 +59,14 @@ export interface SnapshotInProgress {
 export class MvccStore {
   #keyspace = new Keyspace();
   readonly #hub = new WatchHub(this.#keyspace);
-  /** Shared by all reads, because many short ones may start in one event-loop iteration. */
+  /**
+   * The step budget that all reads share, because many short reads in one event-loop iteration can
+   * add up to a long one.
+   */
   readonly #readBudget = new StepBudget(defaultStepsMax);
   /**
-   * Steps that incremental writes have done since one of them last yielded. Many may run in one
-   * event-loop iteration.
+   * Steps that all writes together have done since one of them last yielded. Like reads, many short
+   * writes in one event-loop iteration add up.
    */
   #writeSteps = 0;
 
@@ -82,7 +85,7 @@ export class MvccStore {
     return this.#keyspace.bytes;
   }
 
-  /** Total size of the keys and values put into this store. Restoring a snapshot resets it. */
+  /** Total bytes of the keys and values written by puts. Restoring a snapshot resets it. */
   get putBytes(): number {
     return this.#keyspace.putBytes;
   }
@@ -165,8 +168,9 @@ export class MvccStore {
   }
 
   /**
-   * Bumps the revision by `count` and compacts everything before it, so that clients that have seen
-   * a later revision than this store has notice the discontinuity.
+   * Advances the revision by `count` and compacts all earlier revisions. Use it after importing a
+   * backup: a client that resumes from a revision that the backup lacks then gets a compaction
+   * error, and so notices the lost history.
    */
   leaveOutRevisions(count: number): void {
     this.#keyspace.bumpRevision(count);
@@ -174,9 +178,10 @@ export class MvccStore {
   }
 
   /**
-   * Frees one batch of compacted versions, so that other work can run in between. Keys deleted in
-   * bulk get their tombstones now, so each of them costs twice as much. Returns true if more can be
-   * freed now. A snapshot in progress holds compaction back, so call this again after it finishes.
+   * Frees one batch of compacted versions. Returns true if more can be freed now. A snapshot in
+   * progress blocks this, so call it again after the snapshot finishes.
+   * The default batch is half the usual step budget, because a key that was deleted in bulk costs
+   * two steps: its tombstone is created only now.
    */
   continueCompaction(versionsMax = defaultStepsMax / 2): boolean {
     return this.#keyspace.continueCompaction(versionsMax);
@@ -205,8 +210,8 @@ export class MvccStore {
   }
 
   /**
-   * Like `revoke`, but incremental (see `deleteRangeInParts`). While a lease is being revoked, it
-   * lists only the keys not deleted yet.
+   * Like `revoke`, but incremental (see `deleteRangeInParts`). Meanwhile, `lease(id).keys` contains
+   * only the keys that have not been deleted yet.
    */
   *revokeInParts(
     ids: readonly bigint[],
@@ -225,7 +230,7 @@ export class MvccStore {
     return this.#publish(this.#header());
   }
 
-  /** Records a lease renewal at `logIndex` of the server's log. */
+  /** Records that a lease was renewed. `logIndex` is the index of the renewal in the server's Raft log. */
   renew(id: bigint, logIndex: number): Result<HeaderResponse> {
     if (!this.#keyspace.leases.renew(id, logIndex)) return errorResult('leaseNotFound');
     return this.#publish(this.#header());
@@ -280,9 +285,9 @@ export class MvccStore {
   }
 
   /**
-   * Watches keys from a start revision. If that revision is in the past, or after a pause, the
-   * watcher is lagging and must `read` until it is live. A live watcher's listener is called from
-   * within writes.
+   * Creates a watcher. A live watcher's listener is called from within writes. A watcher that
+   * starts at a past revision, or that was paused, is lagging instead: call its `read` until it has
+   * caught up and is live.
    */
   watch(options: WatchOptions, listener: WatchListener): Watcher {
     return this.#hub.watch(options, listener);
@@ -307,8 +312,8 @@ export class MvccStore {
   }
 
   /**
-   * Returns every key-value pair and tombstone that is visible at some readable revision, in write
-   * order. Incremental, like `hashInParts`.
+   * Returns all key-value pairs and tombstones that are still readable at some revision, in write
+   * order. Yields every `versionsMax` versions.
    */
   versionsInParts(versionsMax = 5000): Generator<undefined, readonly KeyValue[]> {
     const keyspace = this.#keyspace;
@@ -335,8 +340,8 @@ export class MvccStore {
   }
 
   /**
-   * Like `restore`, but incremental. The store is unchanged until the function that the generator
-   * returns is called.
+   * Like `restore`, but incremental. The generator returns a function that swaps in the new
+   * content, and the store is unchanged until that function is called.
    */
   *restoreInParts(chunks: Iterable<Uint8Array>): Incremental<() => void> {
     const keyspace = yield* readSnapshot(chunks);
@@ -361,9 +366,9 @@ export class MvccStore {
   }
 
   /**
-   * Runs a write so that readers never see it half done. A long write runs on a copy, which then
-   * replaces the keyspace. Any write first yields if, together with earlier writes, it would exceed
-   * the budget of this event-loop iteration.
+   * Runs a write so that readers never see it half done. A long write runs incrementally on a copy,
+   * which then replaces the keyspace. `work` is the estimated number of steps. If it would exceed
+   * what earlier writes have left of `stepsMax`, this yields before it starts.
    */
   *#writeIsolated<Response>(
     { work, stepsMax }: { readonly work: number; readonly stepsMax: number },

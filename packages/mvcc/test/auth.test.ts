@@ -1,5 +1,5 @@
-// Tests permission checks, including a comparison with a model that checks single keys, and changes
-// to users and roles.
+// Tests permission checks, and changes to users and roles. Range permissions are compared with a
+// model that checks one key at a time.
 import type { Requester, Permission } from '@corral/mvcc';
 import { Access, AuthStore, MvccStore } from '@corral/mvcc';
 import * as fc from 'fast-check';
@@ -30,13 +30,14 @@ const requesterFor = (name: string, { revision }: AuthStore): Requester => ({ na
 describe('range permissions', () => {
   const permission = fc.record({ permType: fc.nat({ max: 2 }), key, rangeEnd });
 
-  /** A key's immediate successor is the key plus "\0", so any gap between permissions starts at the end of one. */
   const containsKey = (keyRange: { key: string; rangeEnd: string }, candidate: string): boolean => {
     if (keyRange.rangeEnd === '') return candidate === keyRange.key;
     return (
       candidate >= keyRange.key && (keyRange.rangeEnd === '\0' || candidate < keyRange.rangeEnd)
     );
   };
+  // The keys at which a gap between permissions can start: the end of a range, or the successor of
+  // a single key.
   const boundaryKeys = ({ key: start, rangeEnd: end }: Permission): string[] => [`${start}\0`, end];
 
   it('allows a range exactly if every key in it is allowed', () => {
@@ -65,7 +66,7 @@ describe('range permissions', () => {
     );
   });
 
-  /** `grantPermission` rejects any other range. */
+  /** True if `grantPermission` accepts the permission's range. */
   function isValidRange({ key: from, rangeEnd: end }: Permission): boolean {
     return end === '' || end === '\0' || end > from;
   }

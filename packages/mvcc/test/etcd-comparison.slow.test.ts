@@ -87,7 +87,10 @@ it.runIf(hasEtcd)('returns the same responses, revisions and events as a real et
 });
 
 const watchAll = { key: '\0', rangeEnd: '\0', filters: [], prevKv: true };
-/** Start after the compacted revision, because etcd 3.4 drops the deletions of that revision. */
+/**
+ * The first revision whose events are compared. The compacted revision is excluded, because etcd
+ * 3.4 drops its deletions.
+ */
 const oldestRevision = (store: MvccStore): number => Math.max(store.compactRevision + 1, 1);
 
 function readOurHistory(store: MvccStore): unknown[] {
@@ -169,14 +172,15 @@ function applyStep(store: MvccStore, step: Request): Comparison {
 const toGatewayResult = (result: Result<object>): unknown =>
   result.ok ? responseJson(result.response) : errorMessages[result.error];
 
-/** Maps a small number to a revision near the current one. */
+/** Turns a generated offset into a revision near the current one. 0 stays 0, which means "not set". */
 const recentRevision = (store: MvccStore, back: number): number =>
   back === 0 ? 0 : Math.max(store.revision + 2 - back, 1);
 
 function recentRange(store: MvccStore, original: RangeRequest): RangeRequest {
   return {
     ...original,
-    // etcd applies the limit before sorting if a sort target is given without an order.
+    // Drop the limit if there is a sort target but no sort order. In that case etcd applies the
+    // limit before sorting, unlike our store.
     limit: original.sortOrder === 0 && original.sortTarget !== 0 ? 0 : original.limit,
     revision: recentRevision(store, original.revision),
     minModRevision: recentRevision(store, original.minModRevision),
@@ -207,7 +211,7 @@ function crashesEtcd(request: TxnRequest): boolean {
   );
 }
 
-/** The protocol allows only one comparison value, so clear the others. */
+/** Keeps only the comparison value that `target` selects, because the protocol allows just one. */
 function withOneTarget(store: MvccStore, original: Compare): Compare {
   const { result, target, key, rangeEnd } = original;
   const zeroValues = { version: 0, createRevision: 0, modRevision: 0, value: '', lease: 0n };

@@ -48,7 +48,7 @@ describe('MvccStore.load', () => {
       importedVersion(4, 'b', '1'),
       importedVersion(5, 'b'),
     ];
-    // Revision 6 was a deletion.
+    // Revision 6 was a deletion, which the source's compaction has dropped.
     store.load({
       compactRevision: 6,
       versions: [...baseVersions, importedVersion(7, 'c', '1')],

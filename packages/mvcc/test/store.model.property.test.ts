@@ -1,7 +1,8 @@
 // Runs random requests against both the store and a naive model. Responses, errors and watch events
-// must match, whenever watchers pause and however compaction proceeds. A second, lagging member
-// occasionally restores a snapshot. It must end up equal, and its watchers must miss nothing.
-// Incremental reads are interleaved with all of this, and must return the state at their start.
+// must match, even as watchers pause and compaction proceeds.
+// A lagging follower replays the same requests and occasionally restores a snapshot. It must end up
+// with the same content, and its watchers must miss nothing. Incremental reads run in between, and
+// must return the state from when they started.
 import type { Result, SnapshotInProgress } from '@corral/mvcc';
 import { NaiveStore } from '@corral/mvcc/testing';
 import { MvccStore, checkTxn } from '@corral/mvcc';
@@ -36,7 +37,7 @@ const kinds = {
   }),
   /** The number of batches by which each pending read advances. */
   continueReads: fc.integer({ min: 1, max: 3 }),
-  /** The distance from the current revision. */
+  /** How many revisions before the current one to compact at. */
   compact: fc.integer({ min: -1, max: 6 }),
   continueCompaction: fc.record({ versionsMax: fc.integer({ min: 1, max: 5 }), onFollower }),
   grant: lease,
@@ -73,7 +74,7 @@ class Harness {
   readonly #store = new MvccStore();
   readonly #model = new NaiveStore();
   readonly #watchers: CheckedWatcher[] = [];
-  /** All applied steps. `#applied` counts how many of them the follower has. */
+  /** The applied steps, which the follower replays. `#applied` is the number that it has replayed so far. */
   readonly #log: Step[] = [];
   readonly #follower = new MvccStore();
   #applied = 0;
@@ -296,7 +297,10 @@ function applyInParts(store: MvccStore, step: Step): void {
   }
 }
 
-/** Returns undefined for steps that are not plain requests to the store. */
+/**
+ * Applies a request to the store and returns its result. Returns undefined for other kinds of
+ * steps, such as those of watchers and snapshots.
+ */
 function applyStep(store: MvccStore, [kind, request]: Step): Result<unknown> | undefined {
   switch (kind) {
     case 'put':

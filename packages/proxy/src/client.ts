@@ -1,6 +1,6 @@
-// The two kinds of client. `NodeClient` goes through Node's server, which can parse any request.
-// `FastPathClient` bypasses that server, at lower cost, for the complete and simple key requests
-// that make up nearly all load. forward.ts treats both alike.
+// The two implementations of `Client`, through which forward.ts sends responses. `NodeClient` uses
+// Node's HTTP server, which can parse any request. `FastPathClient` bypasses that server to handle
+// simple /v2/keys requests more cheaply. They make up nearly all load.
 import { STATUS_CODES } from 'node:http';
 import type { IncomingHttpHeaders, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
@@ -46,7 +46,7 @@ export class NodeClient implements Client {
     const response = this.#response;
     if (head !== undefined) response.writeHead(head.status, toRawHeaders(head.lines));
     if (isLast) {
-      // Passing a string makes Node send the body in the same write as the head.
+      // Pass the body as a string, so that Node joins it with the headers in a single write.
       response.end(body.toString('latin1'), 'latin1');
       return true;
     }
@@ -74,7 +74,7 @@ function toRawHeaders(lines: string): string[] {
 
 export type FastPathService = {
   readonly clients: ConnectionTracker;
-  /** If set, writes skip the fast path, and are rejected by the regular handler. */
+  /** Whether the proxy is read-only. Write requests then go to Node's server, whose handler rejects them. */
   readonly isReadonly: boolean;
   /** If set, each connection closes after its current response. */
   isClosing: boolean;
@@ -98,7 +98,10 @@ export class FastPathClient implements Client {
   #isChunked = false;
   #isLastResponse = false;
 
-  /** Serves `socket`, starting with `firstBytes`, until a request arrives that must go to `toNodeServer`. */
+  /**
+   * Serves `socket`, from which `firstBytes` have already been read. At the first request that the
+   * fast path cannot handle, passes the socket to `toNodeServer`.
+   */
   constructor(
     service: FastPathService,
     socket: Socket,

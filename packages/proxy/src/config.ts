@@ -155,8 +155,8 @@ function toProxyConfig(collected: CollectedFlags) {
 }
 
 /**
- * Rejects a member's data directory, with which etcd2 would start as a member, and a missing
- * cluster, for which etcd2 would wait on localhost.
+ * Throws if the data directory belongs to a member, or if no cluster is configured. etcd2 accepts
+ * both: it would start as a member, or wait for a member on localhost.
  */
 function checkCanStart({ dataDir, initialCluster, discovery, discoverySrv }: ProxyConfig): void {
   if (existsSync(join(dataDir, 'member'))) {

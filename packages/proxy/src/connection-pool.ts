@@ -1,7 +1,7 @@
-// A pool of keep-alive connections to members. Reads that a member answers immediately may be
-// pipelined on one connection. Those that arrive in the same event-loop iteration are sent in one
-// write, and so are their responses. This matters because socket writes are most of a proxy's work.
-// Every other request has a connection to itself.
+// A pool of keep-alive connections from the proxy to members. Reads that a member can answer
+// immediately are pipelined: those from one event-loop iteration share a connection and a single
+// write, as do their responses. This matters because socket writes are most of a proxy's work.
+// Every other request gets a connection to itself.
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
 import { connect as tlsConnect } from 'node:tls';
@@ -14,8 +14,8 @@ import type { ResponseChunk } from './response-parser.js';
 export interface ResponseListener {
   onChunk(chunk: ResponseChunk): void;
   /**
-   * The response will not arrive, or not completely. `isStale` means that the failure does not
-   * indicate that the member is down.
+   * Called if the response does not arrive completely. `isStale` means that only this connection is
+   * at fault, so the member should not be considered down.
    */
   onAbort(reason: string, isStale: boolean): void;
 }
@@ -53,7 +53,10 @@ export class ConnectionPool {
     this.options = options;
   }
 
-  /** Returns an unused connection: an idle one if `canReuse` is set and there is one, otherwise a new one. */
+  /**
+   * Returns a connection for one request. Reuses an idle connection if `canReuse` is set, and
+   * otherwise opens a new one.
+   */
   acquire(url: string, canReuse: boolean): MemberConnection {
     const idle = canReuse ? this.#idle.get(url) : undefined;
     for (let connection = idle?.pop(); connection !== undefined; connection = idle?.pop()) {
@@ -181,8 +184,8 @@ export class MemberConnection {
   }
 
   /**
-   * Selects the write or the read timeout, because a socket has only one inactivity timeout for
-   * both directions.
+   * Sets the socket's inactivity timeout: the write timeout while data is unsent, and the read
+   * timeout afterwards. A socket has only one timeout for both directions.
    */
   #updateTimeout(): void {
     const socket = this.#socket;

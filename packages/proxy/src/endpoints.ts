@@ -1,6 +1,6 @@
 // Chooses the member for each request, without doing any I/O. The order rotates so that members
-// share the load. A failed endpoint is skipped for a while, even across refreshes. A refresh that
-// finds no endpoints is ignored.
+// share the load. A failed endpoint is skipped for a while, even if the list is refreshed in the
+// meantime.
 
 type Endpoint = { readonly url: string; unavailableUntil: number };
 

@@ -24,7 +24,10 @@ export type ForwardOptions = {
   readonly probes: Pick<MemberProber, 'areAllServing' | 'sortServingFirst'>;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Identifies this proxy in Via headers. A request that already contains it is in a forwarding loop. */
+  /**
+   * Identifies this proxy in Via headers. A request whose Via header already contains it is in a
+   * forwarding loop.
+   */
   readonly viaToken: string;
 };
 
@@ -33,18 +36,18 @@ export type ForwardOptions = {
  * 100 Continue, and forwards the body immediately.
  */
 const rewrittenHeaders = new Set(['via', 'x-forwarded-for', 'content-length', 'expect']);
-/** The timeout until a response starts, for reads that a member serves immediately from its local store. */
+/** How long to wait for the response headers of a read that a member serves from its local store. */
 const localReadTimeoutMs = 5_000;
 /**
- * The same timeout for writes and quorum reads, which a member abandons after 7 s (etcd: 5 s plus
- * two election timeouts).
+ * How long to wait for the response headers of a write or quorum read. It exceeds the member's own
+ * timeout of 7 s (etcd: 5 s plus two election timeouts).
  */
 const consensusTimeoutMs = 10_000;
 
 /** The paths of the v3 JSON API that may block indefinitely, for example on events or a lock. */
 const longRunningV3Pattern = /^\/v3[a-z]*\/(?:watch|lock|election|maintenance)/;
 
-/** The read request of the v3 JSON API. */
+/** The path of reads in the v3 JSON API. They use POST, but are safe to retry. */
 const v3RangePattern = /^\/v3[a-z]*\/kv\/range$/;
 
 /** Forwards `request` and sends the response to `client`. Never rejects. */
@@ -190,15 +193,15 @@ function tryEndpoint(exchange: Exchange, connection: MemberConnection): Promise<
 }
 
 /**
- * Whether a member can answer immediately from its local store. Requests with a password are
- * excluded, because checking one takes about 100 ms.
+ * Whether a request may be pipelined, which requires that the member can answer it immediately.
+ * Requests with a password do not qualify, because checking one takes about 100 ms.
  */
 function isPipelinableRead({ method, url, headers }: BufferedRequest): boolean {
   const isKeyRead = method === 'GET' && url.startsWith('/v2/keys') && !url.includes('?');
   return isKeyRead && headers.authorization === undefined;
 }
 
-/** The timeout for a response to start, or undefined for long polls. */
+/** Returns how long to wait for the response headers, or undefined for a long poll. */
 function responseTimeoutMs({ method, url = '' }: RequestLine): number | undefined {
   if (longRunningV3Pattern.test(url)) return undefined;
   if (method !== 'GET' && method !== 'HEAD') return consensusTimeoutMs;
@@ -230,8 +233,8 @@ function serializeRequest(
 }
 
 /**
- * Serialized header lines. Fast-path requests with identical headers share one headers object,
- * which serves as the key.
+ * Caches the serialized header lines for each headers object. The cache is effective because
+ * fast-path requests with identical headers share one object.
  */
 const headerLinesCache = new WeakMap<IncomingHttpHeaders, string>();
 

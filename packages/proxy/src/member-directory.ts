@@ -1,5 +1,6 @@
-// Tracks where the members are. Their peer URLs are saved in DATA/proxy/cluster, and each refresh
-// fetches their advertised client URLs from a peer port (etcd 2.3, etcdmain proxy).
+// Keeps the proxy's list of members up to date. Their peer URLs are saved in DATA/proxy/cluster,
+// and each refresh fetches their advertised client URLs from a peer port (etcd 2.3, etcdmain
+// proxy).
 import {
   closeSync,
   existsSync,
@@ -23,8 +24,8 @@ const fetchTimeoutMs = 10_000;
 /** The refresh interval while no endpoint is known, or a member has not published its client URLs yet. */
 const fastRefreshMs = 100;
 /**
- * The refresh delay after an endpoint fails, since the membership may have changed. Also limits how
- * often failures cause a refresh.
+ * How soon the member list is refreshed after an endpoint fails, since the membership may have
+ * changed. Failures cause at most one refresh in this interval.
  */
 const refreshAfterFailureMs = 500;
 
@@ -173,7 +174,10 @@ export class MemberDirectory {
     });
   }
 
-  /** Returns undefined if there is no file, or if its list is empty and would leave the proxy without peers. */
+  /**
+   * Reads the saved peer URLs. Returns undefined if the file is missing or its list is empty, so
+   * that the configured peers are used instead.
+   */
   #loadPeerUrls(): readonly string[] | undefined {
     if (!existsSync(this.#file)) return undefined;
     try {

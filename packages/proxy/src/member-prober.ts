@@ -1,6 +1,7 @@
-// Finds out which members are holding client requests until their first quorum. A member does that
-// only after it starts, and its exit closes all its connections. A "serving" result therefore stays
-// valid for as long as the probe's connection stays open.
+// Probes members so that the proxy can avoid those that are not serving yet. After a start, a
+// member holds (delays) client requests until it first reaches a quorum. It cannot return to that
+// state without a restart, which closes its connections. A "serving" result therefore stays valid
+// while the probe's connection is open.
 import { memberProbePath, parseMemberProbe } from '@corral/kit';
 import { ConnectionPool } from './connection-pool.js';
 import type {
@@ -15,13 +16,16 @@ const probeIntervalMs = 500;
 
 type ProbeResult =
   | { readonly kind: 'serving'; readonly connection: MemberConnection }
-  /** Includes a member that does not respond, because a real etcd also holds the probe request. */
+  /**
+   * The member delays client requests until it has a quorum. A probe timeout also counts, because a
+   * real etcd in that state delays the probe too.
+   */
   | { readonly kind: 'holding'; readonly probedAt: number }
-  /** The member is not marked here. The forwarded request fails too, and marks the endpoint. */
+  /** The probe failed. The endpoint is marked as failed later, when a forwarded request fails too. */
   | { readonly kind: 'unreachable' };
 
 export class MemberProber {
-  /** A separate pool, because the connections of forwarded requests close when their clients disconnect. */
+  /** Probes use their own pool, because a forwarded request's connection is closed when its client disconnects. */
   readonly #connections: ConnectionPool;
   readonly #results = new Map<string, ProbeResult>();
   readonly #pending = new Map<string, Promise<void>>();
@@ -30,14 +34,17 @@ export class MemberProber {
     this.#connections = new ConnectionPool(options);
   }
 
-  /** Nearly always true, in which case a request can skip `sortServingFirst`. */
+  /**
+   * Whether all of `urls` are known to be serving. This is the usual case, and lets a request skip
+   * `sortServingFirst`.
+   */
   areAllServing(urls: readonly string[]): boolean {
     return urls.every((url) => this.#isServing(url));
   }
 
   /**
-   * Moves the members that are holding requests to the end of `urls`, and probes them again in the
-   * background. Waits for probes of members whose state is unknown.
+   * Returns `urls` with the members that are not serving yet moved to the end. Those are probed
+   * again in the background. Members whose state is unknown are probed first.
    */
   async sortServingFirst(urls: readonly string[]): Promise<readonly string[]> {
     const now = this.#connections.options.clock.now();
@@ -62,7 +69,7 @@ export class MemberProber {
     return result?.kind === 'serving' && result.connection.isAlive;
   }
 
-  /** Concurrent callers share one probe. */
+  /** Probes a member and stores the result. Concurrent calls for the same URL share one probe. */
   #probe(url: string): Promise<void> {
     const probe =
       this.#pending.get(url) ??

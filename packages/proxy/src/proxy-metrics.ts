@@ -9,7 +9,7 @@ import {
 
 export type DropReason = 'zero_endpoints' | 'failed_sending_request' | 'failed_getting_response';
 
-/** The fields that every kind of request has. */
+/** The method and URL of a request, which is all that metrics and timeouts need. */
 export type RequestLine = {
   readonly method?: string | undefined;
   readonly url?: string | undefined;
@@ -28,7 +28,7 @@ export class ProxyMetrics {
     this.#received.add(`method="${method}"`);
   }
 
-  /** Records a member's response. `durationMs` is the time until its head arrived. */
+  /** Records a member's response. `durationMs` is the time until its headers arrived. */
   recordHandled({ method = '' }: RequestLine, status: number, durationMs: number): void {
     this.#handled.add(`method="${method}",code="${status}"`);
     this.#durations.add(durationMs, `method="${method}"`);

@@ -63,7 +63,7 @@ const drainMs = 2_000;
 const headBytesMax = 1024 * 1024;
 /** Only these paths support WebSockets. Others ignore the Upgrade header. */
 const gatewayPathPattern = /^\/v3[a-z]*\//;
-/** What a member accepts: a 10 MiB form plus its encoding overhead. */
+/** The largest request body that a member accepts: a 10 MiB form plus its encoding overhead. */
 const bodyBytesMax = 11 * 1024 * 1024;
 
 /** Rejects with `ProxyError` if a listen address or the data directory cannot be used. */
@@ -196,7 +196,7 @@ class RequestHandler {
   /** Tunnels the handshake to a member, which accepts or rejects it. */
   #tunnelWebSocket(request: IncomingMessage, response: ServerResponse): void {
     if (this.#options.mode === 'readonly') {
-      // Reads cannot be told from writes in a tunnel.
+      // A read-only proxy rejects WebSockets, because it cannot tell reads from writes in a tunnel.
       response.writeHead(501, { 'Content-Length': 0 });
       response.end();
       return;
@@ -218,8 +218,8 @@ class RequestHandler {
   }
 
   /**
-   * Handles /metrics, writes to a read-only proxy, and the endpoint list. Returns false for a
-   * request that must be forwarded.
+   * Handles the requests that are not forwarded: /metrics, the endpoint list, and writes to a
+   * read-only proxy. Returns false for any other request.
    */
   #handleLocally(request: IncomingMessage, response: ServerResponse): boolean {
     const path = (request.url ?? '/').split('?')[0];
@@ -265,8 +265,8 @@ function listen(
   { tls, mode }: ProxyOptions,
 ): Promise<Server> {
   const { host, port, secure } = parseListenAddress(url);
-  // Like Go's server, never close idle connections. A client that sends a write just as its
-  // connection closes cannot know the outcome.
+  // Like Go's server, never time out idle connections. If a connection closed just as its client
+  // sent a write, the client could not know whether the write was applied.
   const limits = { maxHeaderSize: headBytesMax, requestTimeout: 0, keepAliveTimeout: 0 };
   const server = secure
     ? createHttpsServer({ ...limits, ...alpnOptionsByMode[mode], noDelay: true }, handle, tls)

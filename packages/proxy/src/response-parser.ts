@@ -33,17 +33,20 @@ export const hopByHopHeaders: ReadonlySet<string> = new Set([
   'upgrade',
 ]);
 
-/** Whether the response may be Go's "404 page not found" for an unknown path, judging by its status and length. */
+/**
+ * Whether the response has the status and length of Go's "404 page not found", which etcd sends for
+ * an unknown path.
+ */
 export function mayBeUnknownPath({ status, length }: ResponseHead): boolean {
   return status === 404 && length === String('404 page not found\n'.length);
 }
 
 const headEnd = Buffer.from('\r\n\r\n');
 const headBytesMax = 1024 * 1024;
-/** An interim (1xx) response is followed by the final response (RFC 9110, 15.2). */
+/** Matches an interim (1xx) response, which is skipped because the final response follows it (RFC 9110, 15.2). */
 const interimStatusPattern = /^HTTP\/1\.1 1(?!01)\d\d(?: |\r)/;
 const statusLinePattern = /^HTTP\/1\.([01]) ([2-5]\d\d)(?: .*)?$/;
-/** Node's server accepts the same characters. */
+/** Matches a valid header line. It allows only the characters that Node's server also allows. */
 const headerLinePattern = /^([!#$%&'*+.^_`|~\w-]+):[\t -~\x80-\xff]*$/;
 const chunkSizePattern = /^([0-9a-f]{1,12})[ \t]*(?:;[^\r\n]*)?$/i;
 const noBytes: Buffer = Buffer.alloc(0);
@@ -75,7 +78,7 @@ export class ResponseParser {
     return this.#isKeepAlive;
   }
 
-  /** Throws `AnswerError` if the bytes are not a valid response. */
+  /** Parses the next bytes of the response. Throws `MalformedResponseError` if they are invalid. */
   read(bytes: Buffer): ResponseChunk {
     if (this.#hasHead) return this.#readBody(undefined, bytes);
     const buffered =
@@ -161,7 +164,7 @@ class ChunkedDecoder {
   #bytesRemaining = 0;
   #line = '';
 
-  /** Returns the body data in `bytes`, and the offset at which the body ends if it ends there. */
+  /** Decodes `bytes`. If the body ends within them, `end` is the offset after its last byte. */
   read(bytes: Buffer): { readonly body: Buffer; readonly end: number | undefined } {
     const chunks: Buffer[] = [];
     let end: number | undefined;

@@ -21,8 +21,8 @@ const clientsMin = 16;
 
 /**
  * Returns the peer URLs from the flags, DNS or the discovery service. With discovery, waits until
- * the cluster is complete. Returns an empty list if the data directory has saved peers. Throws
- * `BootstrapError`.
+ * the cluster is complete. Returns an empty list if the data directory has saved peers, which take
+ * precedence. Throws `BootstrapError`.
  */
 export async function findPeers(options: RunProxyOptions): Promise<readonly string[]> {
   const { dataDir, discovery } = options.config;
@@ -61,8 +61,8 @@ export async function runProxy(
       dialTimeoutMs: config.proxyDialTimeoutMs,
       writeTimeoutMs: config.proxyWriteTimeoutMs,
       readTimeoutMs: config.proxyReadTimeoutMs,
-      // With a low descriptor limit, serve fewer clients instead of failing. etcd's proxy also
-      // starts in that case.
+      // Each client may need two descriptors. If the limit is very low, still start with a few
+      // clients, as etcd's proxy does.
       clientsMax: Math.max(clientsMin, Math.floor((descriptorsMax() - reservedDescriptors) / 2)),
       clock,
       prng,

@@ -10,16 +10,19 @@ import { dial } from './connection-pool.js';
 import type { RequestLine } from './proxy-metrics.js';
 
 /**
- * A healthy member responds immediately. For a frozen one, the kernel still accepts connections,
- * but no data arrives.
+ * How long to wait for a member's first byte. A healthy member sends it immediately. The timeout
+ * detects a frozen member, whose connections the kernel still accepts.
  */
 const firstByteTimeoutMs = 5_000;
 /** The idle time before TCP keep-alive probes a client (etcd: 30 s). */
 const keepAliveMs = 30_000;
-/** Metrics count an HTTP/2 connection under the first word of its preface, in place of a method. */
+/**
+ * How HTTP/2 connections appear in metrics. Their method label is PRI, which is how the HTTP/2
+ * connection preface starts.
+ */
 const http2RequestLine: RequestLine = { method: 'PRI' };
 
-/** Rebuilds the head of a WebSocket request as the client sent it. */
+/** Rebuilds the request line and headers of a WebSocket handshake as the client sent them. */
 export function serializeRequestHead({ method, url, rawHeaders }: IncomingMessage): Buffer {
   let text = `${method} ${url} HTTP/1.1\r\n`;
   for (let i = 0; i + 1 < rawHeaders.length; i += 2) {

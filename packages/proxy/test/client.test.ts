@@ -1,5 +1,5 @@
-// Tests that the fast path and Node's server forward the same requests and return the same
-// responses. An unknown header sends a request through Node's server.
+// Tests that the proxy's fast path behaves like its regular path through Node's HTTP server. To
+// force the regular path, a test adds a header that the fast path does not know.
 import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import { request } from 'node:https';

@@ -1,5 +1,5 @@
-// Tests that a member which holds requests until its first quorum gets none while another member is
-// serving.
+// Tests that the proxy avoids a member that is still waiting for its first quorum, as long as
+// another member is serving.
 import type { Socket } from 'node:net';
 import { expect, it } from 'vitest';
 import { RawClient } from './support/raw-client.js';
@@ -9,8 +9,8 @@ const okResponse = (body: string): string =>
   `HTTP/1.1 200 OK\r\nContent-Length: ${body.length}\r\n\r\n${body}`;
 
 /**
- * Starts a fake member that responds with its name in any state, so that a misrouted request shows
- * up immediately.
+ * Starts a fake member whose probe response reports `serves`. It answers other requests with its
+ * name even when it is not serving, so that a misrouted request is visible.
  */
 async function startProbedMember(name: string, serves: boolean | 'silent', port = 0) {
   const state = { serves, probes: 0 };

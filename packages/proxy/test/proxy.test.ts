@@ -330,7 +330,8 @@ describe('read and write timeouts', () => {
     const pending = sendRequest(defaultProxy.url, '/v2/keys/a?wait=true');
     await waitUntil(() => finishers.length === 1);
 
-    // Wait until the proxy with a read timeout gives up on a request that started later.
+    // Use a second proxy with a read timeout to let time pass. Once its later request has timed
+    // out, the first request would have too.
     const timeoutError = await sendRequest(timeoutProxy.url, '/v2/keys/a?wait=true').catch(
       (error: unknown) => error,
     );
@@ -376,7 +377,8 @@ describe('lifecycle', () => {
   });
 
   it('binds port 80 instead of an ephemeral port when the listen URL names it', async () => {
-    // Binding may be forbidden or the port in use, in which case the error names the address.
+    // Binding may fail because port 80 is privileged or in use. The error then contains the
+    // address, so the assertion holds either way.
     const outcome = await startTestProxy({ listenClientUrls: ['http://127.0.0.1:80'] }).then(
       ({ url }) => url,
       String,

@@ -25,23 +25,26 @@ export type RaftConfig = {
   /** Maximum size of the committed entries in one Ready. A single larger entry is still returned. */
   readonly maxCommittedBytes: number;
   /**
-   * How long the leader waits for an append to carry a new commit index before it sends the index
-   * in a heartbeat. 0 disables the delay, and followers with a waiting client are always notified
-   * immediately. With a nonzero delay, a follower does not reply to such a heartbeat if it has
-   * replied to an append since its last tick.
+   * How long the leader waits for an append that can carry a new commit index, before it sends the
+   * index in a separate heartbeat. 0 disables the delay. A follower with a waiting client is always
+   * notified immediately.
+   * A nonzero delay also affects followers: they skip the reply to such a heartbeat if they have
+   * replied to an append since their last tick.
    */
   readonly commitDelayMs: number;
   /**
-   * Counts the member that requests a read index toward the quorum that confirms the read. With
-   * three voters, such a read needs no heartbeat round. The host must ensure that a member sends
-   * the request only to its current leader, and only after the read has started.
+   * If true, a follower's read index request also counts as its confirmation of the leader. With
+   * three voters, that makes a quorum and saves the heartbeat round. This is safe only if the host
+   * sends the request after the read has started, and only to the follower's current leader.
    */
   readonly askerConfirms?: boolean;
   /**
-   * A fast election starts after `quickRankMs` times the member's rank among the remaining voters,
-   * plus a random jitter of up to `quickJitterMs`.
+   * Staggers fast ("quick") elections, which start without waiting for the election timeout. A
+   * member waits this long times its rank, which is its position among the remaining voters sorted
+   * by ID.
    */
   readonly quickRankMs: number;
+  /** Maximum random delay that is added before each attempt of a fast election. */
   readonly quickJitterMs: number;
   /**
    * Maximum number of attempts in a fast election. 0 disables fast elections, so members wait for

@@ -21,11 +21,12 @@ import type { FailedRead, ReadState, Role, WakeRequest } from './ready.js';
 const noData = new Uint8Array(0);
 
 /**
- * A fast election in progress. One starts when the leader's process is known to be gone, or when
- * connectivity returns after a failed pre-vote.
+ * State of a fast election, which does not wait for the election timeout. One starts when the
+ * leader's process is known to be gone, or when connectivity returns during a stalled pre-vote.
  */
 export type FastElection = {
   attemptsLeft: number;
+  /** This member's position among the remaining voters, sorted by ID. Lower ranks campaign first. */
   readonly rank: number;
   /** The leader whose process is gone. Undefined if restored connectivity triggered the election. */
   readonly lostLeader: NodeId | undefined;
@@ -61,7 +62,7 @@ export class Core {
    * vote to be persisted.
    */
   soloElectionTerm: Term | undefined = undefined;
-  /** True if this follower has replied to an append since both its last tick and its last new connection. */
+  /** True if this follower has replied to an append. Reset on every tick and on every new connection. */
   hasReplied = false;
 
   // Leader-only state.
@@ -69,21 +70,19 @@ export class Core {
   readonly progress = new Map<NodeId, Progress>();
   readonly reads = new ReadIndex();
   uncommittedBytes = 0;
-  /** Index of the membership entry that has not yet been passed to the host to apply. */
+  /** Index of the pending membership change. It stays set until a Ready passes the entry to the host to apply. */
   pendingChange: Index | undefined = undefined;
   transferee: NodeId | undefined = undefined;
   transferElapsed = 0;
   /** True once this leader's own removal is committed. The leader notifies the other members, then steps down. */
   leaving = false;
-  /**
-   * The heartbeat round that announces this leader's removal. `leavingElapsed` counts the ticks
-   * since the removal was committed.
-   */
+  /** The heartbeat round that announces this leader's removal. */
   leavingRound: number | undefined = undefined;
+  /** Ticks since this leader's removal was committed. */
   leavingElapsed = 0;
   /**
-   * Log index of each removal that this leader has committed but not yet announced to the removed
-   * member. The member is notified once it has the entry.
+   * Maps each removed member that has not been notified yet to the index of its committed removal.
+   * The member is notified once it has that entry.
    */
   readonly unannouncedRemovals = new Map<NodeId, Index>();
   /** True if the next Ready must send updates to the followers. */
@@ -278,10 +277,11 @@ export class Core {
   }
 
   /**
-   * Notifies a removed member that its removal is committed, provided that its log (which matches
-   * up to `match`) contains the entry. The member may then shut down, so the message must wait
-   * until the commit is durable on this leader. Otherwise the leader could restart as one of two
-   * voters and wait forever for the other.
+   * Notifies a removed member that its removal is committed, once the member has the entry. `match`
+   * is the member's match index.
+   * The member may shut down when notified, so the message waits until the commit is durable on
+   * this leader. Otherwise the leader could restart with the old two-voter membership and wait
+   * forever for the removed member.
    */
   announceRemoval(to: NodeId, match: Index): void {
     const removalIndex = this.unannouncedRemovals.get(to);

@@ -36,8 +36,8 @@ export function tickElection(core: Core): void {
 /** Handles a vote request. The caller has already processed the message's term. */
 export function onVoteRequest(core: Core, message: VoteRequest): void {
   // During a fast election, reject pre-votes while this member is a candidate or has voted for one.
-  // Otherwise a vote request delayed by the sender's disk could depose the winner right after the
-  // election.
+  // That election may only be waiting for a disk write, and a new candidate would depose its
+  // winner.
   const isVoteInProgress =
     core.fastElection !== undefined &&
     (core.role === 'candidate' || core.fastElection.awaitsWinner);
@@ -89,9 +89,9 @@ export function onTimeoutNow(core: Core, message: TimeoutNow): void {
 }
 
 /**
- * Called when the leader's process is gone: its connection was reset or closed, and reconnecting
- * was refused. Ends the leader lease and schedules a pre-vote. The delay depends on this member's
- * rank, so the first candidate runs unopposed.
+ * Starts a fast election when the leader's process is gone: its connection was reset or closed, and
+ * reconnecting was refused. Ends the leader lease and schedules a pre-vote. Each member waits
+ * according to its rank, so the first candidate runs unopposed.
  */
 export function onLeaderLost(core: Core, leader: NodeId): void {
   if (core.leader !== leader || core.role === 'leader' || core.config.quickAttempts === 0) return;
@@ -100,9 +100,9 @@ export function onLeaderLost(core: Core, leader: NodeId): void {
 }
 
 /**
- * Called when a connection to a voter is established. If this member's pre-vote has been stalled
- * for at least a tick, it starts a fast election. The delay by rank avoids a split vote, since
- * connectivity returns to all members at once.
+ * Called when a connection to a voter is established. Starts a fast election if this member's
+ * pre-vote has been stalled for at least a tick. Connectivity returns to all members at once, so
+ * fast elections are staggered to avoid a split vote.
  */
 export function onReachable(core: Core, node: NodeId): void {
   const isPreVoteStalled = core.role === 'preCandidate' && core.electionElapsed > 0;
@@ -134,7 +134,8 @@ export function onWake(core: Core, token: number): void {
   fastElection.attemptsLeft -= 1;
   fastElection.awaitsWinner = false;
   scheduleFastElection(core, fastElectionRetryMs);
-  // Do not restart a real election, because its votes may only be waiting for a disk write.
+  // If this member is already a candidate, let that election finish. Its votes may only be waiting
+  // for a disk write.
   if (core.role !== 'candidate') campaign(core);
 }
 
@@ -169,8 +170,8 @@ function sendVoteRequest(core: Core, to: NodeId): void {
 }
 
 /**
- * A single voter only has to persist its own vote. Starting another term would only make it wait
- * for the disk again.
+ * True if this member is the only voter and is waiting for its own vote to be persisted. Starting
+ * another election would only restart that wait.
  */
 function isAwaitingSoloVoteSave(core: Core): boolean {
   return core.role === 'candidate' && core.soloElectionTerm === core.term;
@@ -178,9 +179,9 @@ function isAwaitingSoloVoteSave(core: Core): boolean {
 
 function countVotes(core: Core): void {
   const { fastElection, voters, votes } = core;
-  // After one rejection, count the lost leader's missing vote as a rejection too. Otherwise two
-  // candidates in the same term would block each other. Until then, the lost leader may come back
-  // and grant its vote.
+  // Once any voter has rejected this candidate, stop waiting for the lost leader and count its vote
+  // as a rejection. Otherwise two candidates in the same term would both wait for it. Without a
+  // rejection, keep waiting, because the lost leader may restart and grant its vote.
   const hasRejection = [...votes.values()].includes(false);
   const lostLeader = hasRejection ? fastElection?.lostLeader : undefined;
   const assumeRejection = lostLeader !== undefined && !votes.has(lostLeader);

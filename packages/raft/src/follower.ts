@@ -45,8 +45,8 @@ export function onHeartbeat(core: Core, message: Heartbeat): void {
       `at ${core.log.lastIndex}: entries that it had acknowledged are gone. Remove this ` +
       'member from the cluster and add it again with an empty data directory',
   );
-  // A heartbeat that only advances the commit index needs no reply, as long as the leader hears
-  // from this member once per tick.
+  // Skip the reply to a heartbeat that only advances the commit index, if this member has already
+  // replied to an append in this tick. One reply per tick tells the leader that it is alive.
   const isCommitOnly = message.commit > core.commit && message.readRound === 0;
   core.advanceCommit(message.commit);
   if (isCommitOnly && core.hasReplied && core.config.commitDelayMs > 0) return;

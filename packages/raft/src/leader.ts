@@ -27,10 +27,10 @@ export function propose(
 }
 
 /**
- * Allows one membership change at a time (4.1). The next is accepted only after the host has
- * applied the previous one and can validate against the resulting members. No change is accepted
- * before an entry of the current term is committed. Otherwise leaders of two terms could each
- * append a change, with majorities that do not overlap.
+ * Appends a membership change. Only one may be in progress at a time (4.1): the host must apply the
+ * previous change first, so that it can validate this one against the resulting membership.
+ * A change is also rejected until an entry of the current term is committed. Otherwise leaders of
+ * two terms could each append a change, with majorities that do not overlap.
  */
 export function proposeMembership(
   core: Core,
@@ -46,8 +46,8 @@ export function proposeMembership(
   if (change.kind === 'remove' && isVoter && isSoleVoter(core)) return reject(core, 'last-voter');
   const { index, term } = core.append('membership', new Uint8Array(0), change);
   core.pendingChange = index;
-  // Send the commit to all members without delay, because a client that changes the membership
-  // usually reads it next, from any member.
+  // Tell all members about the commit without delay. A client that changes the membership usually
+  // lists the members next, and may ask any of them.
   for (const node of core.progress.keys()) markClientWaiting(core, node, index);
   return { ok: true, index, term };
 }
@@ -69,9 +69,9 @@ export function requestRead(
 }
 
 /**
- * A heartbeat round proves that a majority had no later term when the read started. The request
- * itself proves this for the requester, which treated this member as its leader, and the leader
- * knows its own term. If the two form a majority, no round is needed.
+ * True if a read needs no heartbeat round, because this leader and the requester form a majority.
+ * A heartbeat round proves that a majority had no later term when the read started. The leader
+ * knows this of itself, and the requester has shown it by sending the request to this leader.
  */
 function isConfirmedByRequester(core: Core, requester: NodeId | undefined): boolean {
   if (requester === undefined || core.config.askerConfirms !== true) return false;
@@ -219,8 +219,8 @@ function replicate(core: Core, to: NodeId, progress: Progress): void {
 }
 
 /**
- * True if something must be sent to the follower or scheduled for it. If not, its acknowledgment
- * does not need a Ready.
+ * True if the leader has entries or a commit index to send or schedule for this follower. If not,
+ * the follower's acknowledgment can be handled without producing a Ready.
  */
 function needsUpdate(core: Core, progress: Progress): boolean {
   if (progress.next <= core.log.lastIndex) return true;
@@ -253,8 +253,8 @@ export function onWake(core: Core, token: number): void {
 }
 
 /**
- * `prevTerm` is the term of the entry before `progress.next`. An append without entries only probes
- * the follower's position.
+ * Sends the entries that start at `progress.next`. `prevTerm` is the term of the preceding entry.
+ * An append without entries probes where the follower's log matches.
  */
 function sendAppend(
   core: Core,
@@ -323,9 +323,9 @@ function checkProposal(core: Core, bytes: number): Rejection['reason'] | undefin
 }
 
 /**
- * The leader appends nothing after its own removal. Otherwise its log could be longer than those of
- * the remaining voters, which need its vote until they learn of the removal. It would reject their
- * vote requests but could not become leader itself, so the cluster would deadlock.
+ * True if this leader's own removal is pending, in which case it must append nothing more. The
+ * remaining voters need its vote until they learn of the removal. With a longer log it would reject
+ * their vote requests, but could not become leader itself, so the cluster would deadlock.
  */
 function isBeingRemoved(core: Core): boolean {
   return getPendingRemoval(core) === core.id;

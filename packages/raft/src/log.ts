@@ -58,7 +58,10 @@ export class Log {
     return this.#snapshot;
   }
 
-  /** Returns undefined if the entry is compacted or past the end of the log. Index 0 has term 0. */
+  /**
+   * Returns the term of the entry at `index`, or undefined if it is compacted or past the end of
+   * the log. Index 0 has term 0.
+   */
   term(index: Index): Term | undefined {
     if (index === this.#baseIndex) {
       return index === 0 || this.#baseTerm > 0 ? this.#baseTerm : undefined;
@@ -113,14 +116,17 @@ export class Log {
   }
 
   /**
-   * Marks submitted entries up to `index` as durable. Entries that have replaced them since must be
-   * submitted first.
+   * Marks the entries up to `index` as durable. Never advances past `#submittedIndex`, because
+   * entries that were replaced during the write have not been saved yet.
    */
   markStable(index: Index): void {
     this.#stableIndex = Math.max(this.#stableIndex, Math.min(index, this.#submittedIndex));
   }
 
-  /** Records `meta` as the latest durable snapshot, and discards the entries that it covers before `keepFrom`. */
+  /**
+   * Records `meta` as the latest durable snapshot and discards the entries that it covers, except
+   * those from `keepFrom` on.
+   */
   compact(meta: SnapshotMeta, keepFrom: Index): void {
     if (this.#snapshot !== undefined && meta.index <= this.#snapshot.index) return;
     this.#snapshot = meta;
@@ -133,7 +139,10 @@ export class Log {
     this.#baseTerm = baseTerm;
   }
 
-  /** Returns the first index of the longest run of entries that ends at `index` and fits both limits. */
+  /**
+   * Returns the start index of the longest range of entries that ends at `index` and stays within
+   * `entriesMax` and `bytesMax`.
+   */
   tailStart(index: Index, entriesMax: number, bytesMax: number): Index {
     let start = index + 1;
     let bytes = 0;

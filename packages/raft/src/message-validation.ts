@@ -1,5 +1,5 @@
-// Validates incoming messages. Peers are trusted to follow the protocol, but a bug or a corrupt
-// frame must not cost more than that one message.
+// Validates incoming messages. Peers are trusted to follow the protocol, but a malformed message
+// from a bug or a corrupt frame must be dropped without harming the node.
 import type { Entry, Message, SnapshotMeta } from './messages.js';
 
 export function isWellFormed(message: Message): boolean {

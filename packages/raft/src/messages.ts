@@ -39,10 +39,7 @@ export type Entry = {
 export type HardState = {
   readonly term: Term;
   readonly vote: NodeId | undefined;
-  /**
-   * The persisted value may lag. Losing an update is harmless as long as the commit index is saved
-   * along with entries.
-   */
+  /** The commit index. It need not be saved on every change, as long as it is saved whenever entries are. */
   readonly commit: Index;
 };
 
@@ -64,8 +61,8 @@ type Envelope = { readonly from: NodeId; readonly to: NodeId; readonly term: Ter
 export type VoteRequest = Envelope & {
   readonly kind: 'voteRequest';
   /**
-   * A pre-vote asks whether the vote would be granted. Its term is the one that the candidate would
-   * start (9.6).
+   * True for a pre-vote, which only asks whether the vote would be granted. `term` is then the term
+   * that the candidate would start (9.6).
    */
   readonly preVote: boolean;
   readonly lastIndex: Index;

@@ -21,7 +21,7 @@ import type {
 import { isWellFormed } from './message-validation.js';
 import type { AcceptedProposal, Ready, Rejection, Role, SoftState, Status } from './ready.js';
 
-/** Tracks what a Ready asked the host to persist, until it is durable. */
+/** A Ready that the host is still persisting, with the log position and state that it will make durable. */
 type UnsavedReady = {
   readonly number: number;
   /** The last log index in this Ready. Lowered if a later Ready overwrites some of its entries. */
@@ -137,8 +137,9 @@ export class RaftNode {
 
   /**
    * Requests a linearizable read. `id` is returned later in `Ready.reads` or `Ready.failedReads`.
-   * `requester` is the peer that is waiting for the read. With `askerConfirms`, that peer must have
-   * considered this member its leader after the read started.
+   * `requester` is the peer that forwarded the read.
+   * If `RaftConfig.askerConfirms` is set, the request counts toward the read's quorum. The peer
+   * must then have considered this member its leader after the read started.
    */
   requestRead(id: number, requester?: NodeId): { readonly ok: true } | Rejection {
     return leadership.requestRead(this.#core, id, requester);
@@ -170,8 +171,8 @@ export class RaftNode {
 
   /** Reports that the transport has connected to `node`, which may have missed earlier messages. */
   reportReachable(node: NodeId): void {
-    // The leader's first heartbeat on a new connection needs a reply, even if it only advances the
-    // commit index.
+    // The leader sends a heartbeat on each new connection and needs the reply to resume
+    // replication. Clear the flag so that the reply is not skipped.
     this.#core.hasReplied = false;
     if (this.#core.role === 'leader') leadership.onReachable(this.#core, node);
     else election.onReachable(this.#core, node);
@@ -188,8 +189,8 @@ export class RaftNode {
   }
 
   /**
-   * Returns the first index of the longest run of entries that ends at `index` and fits both
-   * limits. Use it as `keepFrom` in `compact`.
+   * Returns the start index of the longest range of entries that ends at `index` and stays within
+   * `entriesMax` and `bytesMax`. Use it as `keepFrom` in `compact`.
    */
   tailStart(index: Index, entriesMax: number, bytesMax: number): Index {
     return this.#core.log.tailStart(index, entriesMax, bytesMax);
@@ -201,8 +202,8 @@ export class RaftNode {
   }
 
   /**
-   * New entries and a new commit index need no check of their own, because they always come with a
-   * message or a broadcast.
+   * True if `ready` has work for the host. New entries and a new commit index are not checked here,
+   * because they always come with a message or a broadcast.
    */
   hasReady(): boolean {
     const core = this.#core;
@@ -266,7 +267,8 @@ export class RaftNode {
       const { index, commit, term } = lastSaved;
       core.log.markStable(index);
       core.unsavedChanges = core.unsavedChanges.filter((change) => change > commit);
-      // Any state that a single voter saves in the term of its candidacy includes its own vote.
+      // A single voter wins once its own vote is durable. Every save in the term of its candidacy
+      // includes that vote.
       const hasVoted = core.soloElectionTerm === term && term === core.term;
       if (hasVoted && core.role === 'candidate') core.becomeLeader();
     }
@@ -277,12 +279,15 @@ export class RaftNode {
     return buildStatus(this.#core);
   }
 
-  /** Returns false if the message needs no further handling. */
+  /**
+   * Steps down to the message's higher term, where Raft requires it. Returns true if the caller
+   * should still dispatch the message.
+   */
   #onHigherTerm(message: Message): boolean {
     const core = this.#core;
     if (message.kind === 'voteRequest') {
       if (core.inLease && !message.transfer) {
-        // This member is still hearing from a leader, so it disregards a candidate that is not (4.2.3).
+        // Ignore the candidate's term while this member still hears from a leader (4.2.3).
         if (message.preVote) election.replyToVote(core, message, false);
         return false;
       }
@@ -356,9 +361,9 @@ export class RaftNode {
   }
 
   /**
-   * Pending saves must no longer mark entries from `firstReplaced` onward as stable. This holds
-   * even if an identical entry is appended again later, because it is overwritten on disk in
-   * between.
+   * Lowers the last index of each pending save to just before `firstReplaced`, so that overwritten
+   * entries are not marked stable. This is needed even if an identical entry is appended again
+   * later, because the disk holds a different entry in between.
    */
   #discardReplacedEntries(firstReplaced: Index | undefined): void {
     if (firstReplaced === undefined) return;
@@ -366,8 +371,8 @@ export class RaftNode {
   }
 
   /**
-   * Entries can be applied once they are committed and durable. A membership change also waits
-   * until its commit is durable.
+   * Returns the highest index that may be applied. An entry must be both committed and durable. For
+   * a membership change, the commit index that covers it must be durable too.
    */
   #lastApplicableIndex(): Index {
     const { commit, log, unsavedChanges } = this.#core;

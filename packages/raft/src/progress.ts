@@ -19,7 +19,7 @@ export class Progress {
   recentlyActive = false;
   /** The last commit index sent to the follower. */
   commitSent: Index = 0;
-  /** A client of the follower is waiting for the entries up to this index to be committed. */
+  /** The highest index that a client of the follower is waiting to see committed. */
   awaitedIndex: Index = 0;
   #probeSent = false;
   /** Index of the last snapshot sent. */
@@ -122,7 +122,7 @@ export class Progress {
     return { match, next, state, inflight: this.#inflight.length, recentlyActive };
   }
 
-  /** Frees the oldest in-flight message, which was either acknowledged or given up on. */
+  /** Removes the oldest message from the in-flight window, because it was acknowledged or is presumed lost. */
   #freeOldestInflight(): void {
     this.#inflightBytes -= this.#inflight.shift()?.bytes ?? 0;
   }

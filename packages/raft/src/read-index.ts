@@ -1,7 +1,8 @@
-// Linearizable reads (dissertation 6.4). A read is postponed until the leader has committed an
-// entry in its term, then waits for the next round, then belongs to an outstanding round.
-// Heartbeats carry a round number, and replies echo it. Round numbers are never reused, so a
-// delayed reply cannot confirm a round that started after its heartbeat was sent.
+// Tracks linearizable reads on the leader (dissertation 6.4). A read is postponed until the leader
+// has committed an entry in its term. It then joins the next heartbeat round, and is confirmed when
+// a quorum replies.
+// Heartbeats carry the round number, and replies echo it. Round numbers only increase, so a delayed
+// reply cannot confirm a newer round.
 import type { Index, NodeId } from './messages.js';
 import type { FailedRead, ReadState } from './ready.js';
 
@@ -59,8 +60,8 @@ export class ReadIndex {
   }
 
   /**
-   * Records that `from` replied to a heartbeat of `round`. Returns the newly confirmed reads, which
-   * are those of all rounds up to the latest one that satisfies `isQuorum`.
+   * Records that `from` replied to a heartbeat of `round`, and returns the reads that are now
+   * confirmed. A round that reaches a quorum also confirms all earlier rounds.
    */
   acknowledge(
     from: NodeId,

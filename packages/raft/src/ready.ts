@@ -42,8 +42,8 @@ export type Ready = {
   readonly soft: SoftState | undefined;
   readonly wake: WakeRequest | undefined;
   /**
-   * True if entries, a snapshot, the term, the vote or the commit of a membership change must be
-   * saved. Any other change of the commit index needs no sync.
+   * True if this Ready must be synced to disk: it has entries or a snapshot, changes the term or
+   * vote, or commits a membership change. Other changes of the commit index need no sync.
    */
   readonly mustSync: boolean;
 };

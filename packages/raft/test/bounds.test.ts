@@ -276,8 +276,9 @@ describe('delayed disk writes', () => {
     ]);
   });
 
-  // Entry 1 of term 1 is still being written when term 2 overwrites it and term 3 restores it. When
-  // the first write completes, the disk is about to hold the entry of term 2.
+  // While entry 1 is being written, the leader of term 2 overwrites it, and the leader of term 3
+  // restores the original. Completing the first write does not make the entry stable, because the
+  // overwrite has yet to reach the disk.
   it('does not mark an entry stable if it was overwritten and restored during the save', () => {
     const harness = new Harness({ term: 1 });
     const firstReady = harness.stepUnsaved(append('b', 1, [0, 0], [1]));

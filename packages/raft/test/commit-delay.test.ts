@@ -6,7 +6,10 @@ import type { Harness } from './support/harness.js';
 
 const delayMs = 7;
 
-/** Creates a leader whose followers know that its first entry, the one after `log`, is committed. */
+/**
+ * Creates a leader with a commit delay. Its log is `log` plus the empty entry of its own term, and
+ * all followers know that it is committed.
+ */
 function createLeader(log: readonly number[] = []): Harness {
   const harness = createStableLeader({ log, config: { commitDelayMs: delayMs } });
   harness.core.wake(wakeTokens(harness).at(-1)!);

@@ -87,6 +87,7 @@ describe('a heartbeat that advances the commit index', () => {
     expect(harness.step(heartbeat('b', 1, 1))).toMatchObject([{ kind: 'heartbeatReply' }]);
   });
 
+  // Otherwise a leader on a slow link might not hear from the follower in time.
   it('gets a reply after a tick without one, so that a leader on a slow link still hears from the follower', () => {
     const harness = createFollower();
     harness.tick(1);

@@ -1,5 +1,5 @@
-// Tests which votes and replies a leader counts: quorums in even-sized clusters, impossible
-// acknowledgments, and state left over from an earlier term as leader.
+// Tests the leader: quorums in even-sized clusters, reads, invalid acknowledgments, size limits,
+// and state left over from an earlier term as leader.
 import { describe, expect, it } from 'vitest';
 import {
   Harness,
@@ -307,7 +307,7 @@ describe('a leader', () => {
         commit: 2,
         config: { maxUncommittedBytes: maxBytes },
       });
-      // No entries have been applied yet.
+      // Become leader without taking a Ready, so that the committed entries are still unapplied.
       harness.core.campaign();
       harness.core.step(voteReply('b', 2));
 

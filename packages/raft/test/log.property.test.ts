@@ -6,7 +6,7 @@ import { Log } from '../src/log.js';
 import type { Entry } from '../src/index.js';
 import { entry } from './support/harness.js';
 
-/** Keeps every entry from index 1. Compaction only moves `first`. */
+/** A naive log that never discards entries. Compaction only advances `first`, the first visible index. */
 class Model {
   entries: Entry[] = [];
   first = 1;

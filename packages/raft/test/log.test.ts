@@ -45,7 +45,7 @@ describe('Log.term', () => {
     ['an empty log', () => new Log(undefined, []), [0, none, none, none, none, none, none, none]],
     ['a complete log', () => truncated(8), [0, 10, 20, 30, 40, 50, 60, 70, none]],
     ['a truncated log', () => truncated(4), [0, 10, 20, 30, none, none, none, none, none]],
-    // The term of the entry before the first one is unknown after recovery.
+    // Entry 3 precedes the recovered log and is not the snapshot's last entry, so its term is unknown.
     [
       'a log that overlaps its snapshot',
       () => recoveredFrom(4),
@@ -127,7 +127,7 @@ it('replaces the whole log and its snapshot on restore', () => {
 });
 
 describe('submitted and stable indexes', () => {
-  /** Entries 1 to 3 are durable, 4 and 5 are submitted, and 6 and 7 are new. */
+  /** Entries 1 to 3 are durable, 4 and 5 are being saved, and 6 and 7 have not been passed to the host yet. */
   const createPartlySavedLog = (): Log => {
     const log = new Log(snapshot(0, 0), distinctEntries(1, 3));
     for (const logEntry of distinctEntries(4, 5)) log.push(logEntry);

@@ -1,5 +1,5 @@
-// Tests for adding, removing and re-adding members. Only the log determines membership, and no
-// state survives from an earlier membership.
+// Tests for adding, removing and re-adding members. Only the log determines membership, and a
+// re-added member must not inherit stale state.
 import { describe, expect, it } from 'vitest';
 import type { Entry, MembershipChange, Message } from '../src/index.js';
 import {

@@ -32,7 +32,10 @@ const minimalMessages: readonly Message[] = [
   { kind: 'timeoutNow', from: 'b', to: 'a', term: 1 },
 ];
 
-/** Returns one copy of the message per numeric field, with that field transformed, paired with the field's name. */
+/**
+ * For each numeric field of `message`, returns the field's name and a copy of the message with
+ * `transform` applied to that field.
+ */
 function varyNumericFields(
   message: Message,
   transform: (value: number) => number,

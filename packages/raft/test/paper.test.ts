@@ -300,8 +300,8 @@ describe('5.3 log replication', () => {
     expect(ready.messagesAfterSave).toMatchObject([{ kind: 'appendReply', index: 1 }]);
   });
 
-  // Figure 7. Columns: the follower's log, the previous index and term, the terms sent, and the
-  // resulting log.
+  // Figure 7 of the paper. Logs are written as lists of terms. Columns: the follower's log, the
+  // append's `[prevIndex, prevTerm]`, the appended entries, and the resulting log.
   it.each([
     [[1, 1], [2, 1], [3], [1, 1, 3]],
     [[1, 1, 2, 2], [2, 1], [3], [1, 1, 3]],

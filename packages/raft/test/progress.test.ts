@@ -18,7 +18,7 @@ const replicating = (): Progress => {
   progress.onEntriesSent(9, 10);
   return progress;
 };
-/** Like `replicating`, but a third message fills the window. */
+/** Like `replicating`, but a third message fills the in-flight window. */
 const windowFull = (): Progress => {
   const progress = replicating();
   progress.onEntriesSent(10, 10);

@@ -2,8 +2,8 @@
 import type { IncomingMessage } from 'node:http';
 
 /**
- * How much of an oversized body is read before it is rejected. Many clients read the response only
- * after they have sent the whole request.
+ * How many bytes past the limit are read before an oversized body is rejected. Many clients read
+ * the response only after they have sent the whole request.
  */
 const surplusBytesMax = 64 * 1024 * 1024;
 

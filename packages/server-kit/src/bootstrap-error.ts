@@ -9,5 +9,5 @@ export type BootstrapErrorCode =
   /** Discovery failed permanently. */
   | 'E_DISCOVERY';
 
-/** Aborts startup with exit code 1. The message uses etcd's wording. */
+/** Thrown when a server cannot start. The process exits with code 1, and the message uses etcd's wording. */
 export class BootstrapError extends CodedError<BootstrapErrorCode> {}

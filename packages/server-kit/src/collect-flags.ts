@@ -36,7 +36,10 @@ export type ConfigFile = {
   readonly warnings: readonly string[];
 };
 
-/** Makes the process exit with this code and message. With code 0, the message is help text for standard output. */
+/**
+ * Thrown to end startup with this exit code and message, usually because of invalid flags. With
+ * code 0, the message is help text for standard output.
+ */
 export class Refused extends Error {
   readonly code: number;
 
@@ -194,12 +197,15 @@ function parseCommandLine(
   return rawValues;
 }
 
-/** These URLs are secrets: one admits a member to the cluster, and the other may contain a proxy password. */
+/**
+ * Flags whose values are not logged. The discovery URL lets anyone join the cluster, and the proxy
+ * URL may contain a password.
+ */
 const secretFlags = ['discovery', 'discovery-proxy'];
 
 /**
- * Adds each non-empty variable whose flag is not on the command line. Returns the notices that etcd
- * logs about them.
+ * Adds the value of each non-empty ETCD_* variable whose flag is not on the command line. Returns
+ * the notices to log, in etcd's wording.
  */
 function addEnvironment(
   program: Program,
@@ -247,8 +253,8 @@ function addEnvironment(
 }
 
 /**
- * Rejects a flag whose variable is also set, even to an empty value, because etcd does not choose
- * between the two.
+ * Throws if a command-line flag is also set as an environment variable, even an empty one. etcd
+ * treats that as a conflict instead of preferring one of them.
  */
 function checkShadowed(commandLineFlags: ReadonlySet<string>, environment: Environment): void {
   const shadowed = [...commandLineFlags].find(
@@ -262,7 +268,10 @@ function checkShadowed(commandLineFlags: ReadonlySet<string>, environment: Envir
   );
 }
 
-/** Returns https if the flag's side (client or peer) has certificates (etcd 2.3, pkg/flags/urls.go). */
+/**
+ * Returns the URL scheme for a legacy address flag: https if the matching client or peer
+ * certificate flags are set (etcd 2.3, pkg/flags/urls.go).
+ */
 function legacyScheme(name: string, rawValues: ReadonlyMap<string, unknown>): 'http' | 'https' {
   const prefix = name.startsWith('peer-') ? 'peer-' : '';
   return rawValues.has(`${prefix}cert-file`) && rawValues.has(`${prefix}key-file`)
@@ -270,7 +279,7 @@ function legacyScheme(name: string, rawValues: ReadonlyMap<string, unknown>): 'h
     : 'http';
 }
 
-/** Checks for the form ip:port (etcd 2.3, pkg/flags/ipaddressport.go). */
+/** Checks that the value of a legacy address flag has the form ip:port (etcd 2.3, pkg/flags/ipaddressport.go). */
 function checkLegacyAddress(program: Program, { value, where: source }: FlagValue): void {
   const [, ip, port] = /^([^:]*):(.*)$/.exec(value) ?? [];
   const reason =
@@ -294,7 +303,10 @@ function invalidValueError(
   return source.startsWith('flag') ? usageError(program, text) : new Refused(1, text);
 }
 
-/** With only -addr, etcd listens on that port on all addresses. The same applies to -peer-addr. */
+/**
+ * Derives a listen URL from -addr or -peer-addr if none is set. As in etcd, it has that flag's port
+ * and the wildcard address.
+ */
 function deriveLegacyListenUrls(
   rawValues: ReadonlyMap<string, FlagValue>,
   explicit: Map<string, FlagValue>,

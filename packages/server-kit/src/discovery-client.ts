@@ -1,8 +1,11 @@
 // The discovery client, which registers under the token and waits for the other members. Its
 // requests, their order and its messages match etcd's, so that real etcd members and ours find each
-// other. It improves on the original where the protocol is unaffected: a member that was killed
-// while waiting resumes waiting, members are counted by listing them again, and a member that
-// arrives too late removes its key (etcd 2.3 documentation, dev-internal/discovery_protocol.md).
+// other (etcd 2.3 documentation, dev-internal/discovery_protocol.md).
+//
+// It improves on etcd's client in three ways:
+// - A member that was killed while waiting resumes waiting after a restart.
+// - After each change, the members are listed again to count them.
+// - A member that registers after the cluster is full removes its key.
 import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { backoff, errorMessage } from '@corral/kit';
@@ -49,7 +52,10 @@ type Listing = {
 };
 
 const requestTimeoutMs = 5_000;
-/** Discovery services end a long poll after a few minutes, so one that is silent for longer is considered down. */
+/**
+ * The timeout for a watch request. Discovery services end a watch after a few minutes, so a service
+ * that stays silent for longer is considered down.
+ */
 const waitTimeoutMs = 6 * 60_000;
 
 /** Registers the member `id` and waits until the cluster is complete. Throws BootstrapError. */
@@ -175,8 +181,8 @@ class DiscoveryClient {
     const url = this.#url(`?recursive=true&wait=true&waitIndex=${etcdIndex + 1}`);
     try {
       const response = await this.#send({ method: 'GET', url, timeoutMs: waitTimeoutMs });
-      // Treat these responses as errors, so that the client backs off instead of flooding the
-      // service with requests.
+      // Treat an unexpected response as an error, so that the client backs off. Otherwise it would
+      // list the members again at once, and flood the service.
       if (response.status !== 200)
         throw new Error(`it responded to a watch with status ${response.status}`);
       if (response.etcdIndex === 0) throw new Error('its response has no X-Etcd-Index header');
@@ -186,8 +192,8 @@ class DiscoveryClient {
   }
 
   /**
-   * After a PUT that timed out, the retry finds a key that looks like another member's. The value
-   * shows whether it is ours.
+   * Whether the existing key for `id` was created by this process. That happens when a PUT times
+   * out after it took effect, so that its retry finds the key.
    */
   async #isOwnRegistration(id: string, value: string): Promise<boolean> {
     const { stateFile } = this.#options;
@@ -234,8 +240,8 @@ class DiscoveryClient {
   }
 
   #url(suffix: string): string {
-    // The configured URL keeps its trailing slash, which affects the IDs, so avoid doubling it in
-    // the path.
+    // Avoid a double slash. A trailing slash cannot be stripped from the configured URL itself,
+    // because member and cluster IDs are hashed from it.
     const { url } = this.#options;
     return url.endsWith('/') && suffix.startsWith('/') ? url + suffix.slice(1) : url + suffix;
   }

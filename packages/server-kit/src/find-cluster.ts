@@ -1,5 +1,5 @@
-// Connects the bootstrap settings to the code that finds a cluster. That code is loaded lazily,
-// because a restart does not need it.
+// Finds the members of a new cluster from the bootstrap settings. The discovery and DNS clients are
+// loaded lazily, because a restarting server does not need them.
 import { join } from 'node:path';
 import type { ServerContext } from './context.js';
 import type { DiscoveryOptions } from './discovery-client.js';

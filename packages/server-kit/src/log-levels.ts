@@ -1,9 +1,9 @@
 // Log levels and the console log format. There is one default level, which -log-package-levels
-// overrides for individual packages. Packages are etcd's names for the components of a server (etcd
-// 2.3 documentation, configuration.md; capnslog).
+// overrides for individual packages. As in etcd, a "package" is a component of the server, such as
+// rafthttp (etcd 2.3 documentation, configuration.md; capnslog).
 import type { LogLevel } from '@corral/kit';
 
-/** The components of the server that log, under etcd's names for them. */
+/** The server components that write logs. They are named after etcd's Go packages. */
 export type LogPackage = 'etcdmain' | 'etcdserver' | 'rafthttp' | 'etcdhttp' | 'wal' | 'discovery';
 
 /**

@@ -11,7 +11,7 @@ export type FlagKind =
   | 'duration'
   | 'urls'
   | 'choice'
-  /** Feature names, each set to true or false. */
+  /** A list of feature gates, each set to true or false. */
   | 'features';
 
 export type Flag = {
@@ -26,11 +26,11 @@ export type Flag = {
   readonly choices?: readonly string[];
   /** For the kind `features`: throws if the value is invalid. */
   readonly check?: (value: string) => unknown;
-  /** The reason why the flag is unsupported. Any value other than the default is an error. */
+  /** If set, the flag is unsupported for this reason. Any value other than the default is an error. */
   readonly missing?: string;
   /**
-   * The reason why the flag has no effect. A value other than the default is accepted, and this
-   * reason is logged.
+   * If set, the flag has no effect for this reason. A value other than the default is accepted, and
+   * the reason is logged.
    */
   readonly idle?: string;
 };
@@ -39,7 +39,7 @@ export type Program = {
   readonly name: 'etcd' | 'etcd2' | 'etcd-proxy';
   /** The version of the etcd server that the program imitates. */
   readonly version: string;
-  /** The etcd whose behavior clients see where 2.3 and 3.6 differ. */
+  /** The etcd version to imitate where the behavior of 2.3 and 3.6 differs. */
   readonly defaults: '2.3' | '3.6';
   readonly flags: readonly Flag[];
   /** Flags of older versions: `refused` ones abort startup, and `ignored` ones only cause a warning. */

@@ -15,7 +15,10 @@ type Exit = {
 
 export type FlagsResult<Config> = { readonly kind: 'config'; readonly config: Config } | Exit;
 
-/** Handles `--help`, `--version` and invalid flags. `convert` may throw Refused. */
+/**
+ * Parses the flags and builds the configuration with `convert`, which may throw `Refused`. Returns
+ * an exit result instead for `--help`, `--version` and invalid flags.
+ */
 export function readFlags<Config>(
   input: {
     readonly program: Program;
@@ -35,7 +38,7 @@ export function readFlags<Config>(
   } catch (error) {
     if (!(error instanceof Refused)) throw error;
     if (error.code === 0) return exitResult(0, error.message);
-    // etcd2 keeps the wording of etcd 2.3, which was called etcd.
+    // etcd2's messages must match those of etcd 2.3, whose binary was called etcd.
     const command = program.name === 'etcd2' ? 'etcd' : program.name;
     return exitResult(
       error.code,

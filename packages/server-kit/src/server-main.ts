@@ -58,7 +58,7 @@ export function initServerProcess(
 
 type Stop = () => Promise<void>;
 
-/** Manages the exit of the process: on a signal, when its owner exits, or when the server cannot continue. */
+/** Shuts the process down on a signal, when its owner (a supervisor) exits, or when the server cannot continue. */
 export class ServerProcess {
   readonly #logger: Logger;
   readonly #stopping = new AbortController();

@@ -110,7 +110,7 @@ function checkBindUrls(urls: readonly BaseUrl[]): void {
   );
 }
 
-/** Maps zap's level names to ours. The default is info. */
+/** Converts a --log-level value (a zap level name) to a `LogLevel`. The default is info. */
 function parseLogLevel(name: string): LogLevel {
   if (name === 'debug' || name === 'warn') return name;
   return name === '' || name === 'info' ? 'info' : 'error';

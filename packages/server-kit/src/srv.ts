@@ -33,10 +33,10 @@ const services = [
 ] as const;
 
 /**
- * Returns the initial cluster's peer URLs by member name. A target that resolves to one of
- * `peerUrls` is this member. The others are named 0, 1, and so on, which is harmless because IDs
- * are derived from URLs. Throws `BootstrapError` if neither service has records, or if one of this
- * member's host names does not resolve.
+ * Looks up the initial cluster, and returns its peer URLs by member name. The SRV target that has
+ * the address of one of `peerUrls` gets this member's name. The other members are named 0, 1, and
+ * so on, which is harmless because IDs are derived from URLs. Throws `BootstrapError` if there are
+ * no SRV records, or if a host in `peerUrls` does not resolve.
  */
 export async function discoverClusterBySrv(options: SrvOptions): Promise<Map<string, BaseUrl[]>> {
   const { domain, suffix, name, peerUrls, names: dns, logger } = options;
@@ -95,7 +95,7 @@ export async function resolveToSameAddresses(
   const resolve = async (urls: readonly BaseUrl[]): Promise<string> => {
     const resolved = urls.map(async (url) => {
       const { scheme, host, port } = splitUrl(url);
-      // As in etcd, localhost equals only itself, because on another machine it means a different host.
+      // As in etcd, do not resolve localhost, because it means a different host on each machine.
       if (host === 'localhost') return url;
       const address = await dns.address(host).catch(() => host);
       return `${scheme}://${bracketHost(address)}:${port}`;

@@ -1,5 +1,5 @@
-// Reads the TLS flags for clients and for peers, and produces etcd 2.3.8's messages about URLs that
-// do not match them (etcd 2.3 documentation, security.md; etcdmain/etcd.go).
+// Reads and validates the TLS flags for client and peer traffic. Messages about URLs that conflict
+// with these flags match etcd 2.3.8's (etcd 2.3 documentation, security.md; etcdmain/etcd.go).
 import { parseGoBoolean } from '@corral/kit';
 import type { TlsFileNames, TlsProtocol } from '@corral/kit';
 import { Refused } from './collect-flags.js';
@@ -7,8 +7,8 @@ import { Refused } from './collect-flags.js';
 export type TlsSide = 'client' | 'peer';
 
 /**
- * Reads the TLS flags of one side. The deprecated `-ca-file` both adds a trusted CA and requires
- * client certificates.
+ * Reads the TLS flags for client or peer traffic. The deprecated `-ca-file` both adds a trusted CA
+ * and requires client certificates.
  */
 export function readTls(side: TlsSide, text: (flag: string) => string): TlsFileNames {
   const prefix = side === 'peer' ? 'peer-' : '';
@@ -42,7 +42,10 @@ const tls13Suites = [
 const tls12SuitePattern =
   /^TLS_(?:RSA|(ECDHE_(?:RSA|ECDSA)))_WITH_(?:AES_(128|256)_(?:(GCM)|CBC)_(SHA\d*)|(CHACHA20_POLY1305)(?:_SHA256)?)$/;
 
-/** Reads the version and cipher flags, which apply to both sides. Returns undefined if none is set. */
+/**
+ * Reads the TLS version and cipher flags, which apply to both client and peer traffic. Returns
+ * undefined if none is set.
+ */
 function readProtocol(text: (flag: string) => string): TlsProtocol | undefined {
   const [suites, minVersion, maxVersion] = [
     'cipher-suites',
@@ -79,8 +82,8 @@ function toOpenSslName(name: string): string {
 }
 
 /**
- * Checks that the list includes a cipher suite that HTTP/2 clients may require. As in Go, the
- * default list does.
+ * Checks that -cipher-suites includes one of the suites that HTTP/2 requires. An empty list passes,
+ * because the default suites include them, as in Go.
  */
 export function checkHttp2CipherSuites(text: string): void {
   const required = ['RSA', 'ECDSA'].map((key) => `TLS_ECDHE_${key}_WITH_AES_128_GCM_SHA256`);
@@ -92,7 +95,10 @@ export function checkHttp2CipherSuites(text: string): void {
   );
 }
 
-/** Checks that https metrics URLs have a certificate. Metrics are served with the one for client traffic. */
+/**
+ * Rejects an https metrics URL if no certificate is configured. Metrics are served with the same
+ * certificate as client traffic.
+ */
 export function checkMetricsUrls(
   urls: readonly string[],
   { certFile }: TlsFileNames,
@@ -106,7 +112,10 @@ export function checkMetricsUrls(
   );
 }
 
-/** Without a private CA, anyone can obtain a certificate that is accepted. */
+/**
+ * Warns if client certificates are required but no CA file is given. Any certificate from a public
+ * CA would then be accepted.
+ */
 export function warnAboutPublicCas(side: TlsSide, files: TlsFileNames): string[] {
   if (!files.clientCertAuth || files.caFiles.length > 0 || files.certFile === undefined) return [];
   const prefix = side === 'peer' ? 'peer-' : '';

@@ -19,7 +19,7 @@ const noFiles: TlsFileNames = {
   clientCertAuth: false,
 };
 
-/** Opens the files for serving clients. They are not read at all unless a client or metrics URL is https. */
+/** Opens the certificate files for serving clients. They are read only if a client or metrics URL uses https. */
 export function openClientTls(options: TlsOptions): TlsFiles {
   const { listenClientUrls, listenClientHttpUrls, listenMetricsUrls } = options.config;
   const urls = [...listenClientUrls, ...listenClientHttpUrls];
@@ -31,7 +31,7 @@ export function openClientTls(options: TlsOptions): TlsFiles {
   );
 }
 
-/** Opens the files for listening to peers and dialing them. Throws `TlsFilesError`. */
+/** Opens the certificate files for incoming and outgoing peer connections. Throws `TlsFilesError`. */
 export function openPeerTls(options: TlsOptions): TlsFiles {
   return openTlsFiles(
     options,

@@ -39,8 +39,8 @@ export function parseUrl(text: string): BaseUrl {
 }
 
 /**
- * Whether the host is an IP address or `localhost`. Other names and an empty host are not bindable
- * (etcd 3.6, checkBindURLs).
+ * Whether etcd would listen on this URL: its host must be an IP address or `localhost` (etcd 3.6,
+ * checkBindURLs).
  */
 export function isBindable(url: BaseUrl): boolean {
   const host = url.replace(/^https?:\/\//, '').replace(/:\d+$/, '');

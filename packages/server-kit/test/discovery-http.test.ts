@@ -130,7 +130,7 @@ describe('discovery through a proxy', () => {
 });
 
 describe('discovery redirects', () => {
-  // Only URLs are compared here. No request is sent, whatever the check returns.
+  // This test only calls the URL check. It never sends a request to these addresses.
   it.each([
     'http://169.254.169.254/latest/meta-data',
     'http://2852039166/latest',

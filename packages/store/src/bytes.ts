@@ -1,18 +1,18 @@
-// Binary encoding primitives for the snapshots of both stores. Integers are varints (7 bits per
-// byte, least significant first, up to 2^53 - 1), numbers are 8-byte little-endian floats, and IDs
-// have 64 bits. Strings are length-prefixed, in UTF-8 or, if the string holds arbitrary bytes, in
-// latin1.
+// Binary encoding primitives for the snapshots of the v2 and v3 stores.
+// - Integers are varints: 7 bits per byte, least significant first, up to 2^53 - 1.
+// - Floats take 8 bytes, little-endian, and IDs have 64 bits.
+// - Strings are length-prefixed UTF-8, or latin1 if they hold arbitrary bytes.
 import { readUtf8, utf8LengthMax, writeUtf8 } from './encoding/utf8.js';
 
 export { ChunkSource } from './encoding/chunk-source.js';
 
 const initialCapacity = 4096;
-/** A buffer that has grown beyond this size for one huge value is released by `clear`. */
+/** `clear` releases the buffer if a large value has made it grow beyond this size. */
 const retainedCapacityMax = 4 * 1024 * 1024;
 
 /**
- * Node's Buffer writes long strings faster than a loop. It is optional, because this package also
- * runs outside Node.
+ * A Node Buffer, whose `latin1Write` is faster than a loop for long strings. It may be unavailable,
+ * because this package also runs outside Node.
  */
 type WithLatin1Write = Uint8Array & {
   latin1Write(text: string, start: number, length: number): number;
@@ -187,11 +187,11 @@ function varintWidth(value: number): number {
   return width;
 }
 
-/** Small enough to stay within the engine's limit on call arguments. */
+/** Number of characters to pass to one `String.fromCharCode` call. Stays within the engine's limit on arguments. */
 const unitsPerCall = 4096;
 /** Up to this length, a plain loop is cheaper than calling a Buffer method. */
 const shortLengthMax = 16;
-/** One reusable array for each short length. */
+/** Reusable arrays of character codes for decoding short strings, indexed by string length. */
 const scratchArrays = Array.from({ length: shortLengthMax + 1 }, (_, length) =>
   new Array<number>(length).fill(0),
 );

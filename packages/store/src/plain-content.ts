@@ -22,14 +22,17 @@ export type PlainContent = {
   readonly counters?: Partial<Counters>;
 };
 
-/** Throws a `RangeError` if a node has no parent directory or appears twice. */
+/**
+ * Builds the store's tree and history from plain content. Throws a `RangeError` if a node has no
+ * parent directory or appears twice.
+ */
 export function importContent(content: PlainContent, options: ContentOptions): StoreContent {
   const { index } = content;
   const tree = new Tree(options.namespaces);
   for (const node of content.nodes) addNode(tree, node);
   const history = new EventHistory(options.historyMax);
-  // Imported events do not list the children of a removed directory, so a watch on such a child
-  // that starts in the past misses the removal.
+  // Imported events do not list the children of a removed directory. A watch on such a child
+  // therefore misses the removal when it replays the history.
   for (const event of trailingEvents(content.events, index))
     history.add({ event, removedNames: undefined });
   return { index, counters: { ...newCounters(), ...content.counters }, tree, history };
@@ -65,8 +68,8 @@ function addNode(tree: Tree, node: PlainNode): void {
 }
 
 /**
- * Returns the consecutive events that end at `index`. If there are none, returns a placeholder,
- * because a store with a nonzero index needs at least one.
+ * Returns the last run of consecutive events, which must end at `index`. If there is none, returns
+ * a placeholder event, because the history must always end at a nonzero store index.
  */
 function trailingEvents(events: readonly Event[], index: number): readonly Event[] {
   let first = events.length;

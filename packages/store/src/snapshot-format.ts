@@ -26,7 +26,7 @@ export function writeHead(writer: ByteWriter, head: HeadRecord): void {
   for (const name of counterNames) writer.integer(head.counters[name]);
 }
 
-/** Skips counters that this version does not know. Missing counters are zero. */
+/** Reads the head record. Counters that this version does not know are skipped, and missing ones are zero. */
 export function readHead(reader: ByteReader): HeadRecord {
   const index = reader.integer();
   const counters = newCounters();
@@ -39,7 +39,7 @@ export function readHead(reader: ByteReader): HeadRecord {
   return { index, counters };
 }
 
-/** A move from the previous node's directory to the next node's directory. */
+/** A relative path, like `cd ../a/b`, from the previous node record's directory to the next one's. */
 export type DirectoryMove = {
   /** Number of levels to go up first. */
   readonly up: number;
@@ -90,7 +90,7 @@ export function writeEvent(writer: ByteWriter, { event, removedNames }: HistoryR
   if (removedNames !== undefined) writer.utf8(removedNames.pack());
 }
 
-/** Returns undefined if the action is unknown to this version. */
+/** Reads an event record. Returns undefined if its action is unknown to this version. */
 export function readEvent(reader: ByteReader): HistoryRecord | undefined {
   const action = actions[reader.byte()];
   if (action === undefined) return undefined;

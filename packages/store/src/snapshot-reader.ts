@@ -72,7 +72,10 @@ class ContentBuilder {
   readonly #history: EventHistory;
   #head: HeadRecord | undefined;
   #directory: TreeNode;
-  /** Directories that were created for their children and whose own record has not been read yet. */
+  /**
+   * Directories that were created early, because a child's record came first. Their own records
+   * have not been read yet.
+   */
   readonly #placeholders = new Set<TreeNode>();
   #nodes = 0;
   #events = 0;
@@ -162,7 +165,8 @@ class ContentBuilder {
       this.#tree.setMetadata(existing, content);
       return;
     }
-    // For files, it is cheaper to detect a duplicate afterward, from the unchanged size.
+    // Insert first and detect a duplicate by the unchanged child count, which saves a lookup for
+    // each file.
     const sizeBefore = directory.children?.size;
     this.#tree.load(directory, name, content);
     if (directory.children?.size !== sizeBefore) return;

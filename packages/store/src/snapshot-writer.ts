@@ -19,9 +19,12 @@ import {
 import type { ReadView } from './tree/read-views.js';
 import type { Tree } from './tree/tree.js';
 
-/** Skipping a node counts as this many bytes of work. */
+/** The cost of a step that writes nothing, such as skipping a node, when counted against `maxBytes`. */
 const bytesPerSkip = 8;
-/** How many names of a removed directory to walk in one step, which takes a millisecond or less. */
+/**
+ * Maximum number of names that one step collects from a removed directory for its event record.
+ * Keeps a step under about a millisecond.
+ */
 const namesPerStep = 1_000;
 
 export class SnapshotWriter {
@@ -125,7 +128,10 @@ export class SnapshotWriter {
   }
 }
 
-/** Computes the move between two directories. This also works for detached ones, which keep their `parent`. */
+/**
+ * Computes the relative path between two directories. Also works for removed directories, which
+ * keep their `parent`.
+ */
 function moveBetween(from: TreeNode, to: TreeNode): DirectoryMove {
   const names: string[] = [];
   let source: TreeNode | undefined = from;

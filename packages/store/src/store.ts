@@ -26,7 +26,10 @@ import type { Change, WriteCommand } from './commands/writes.js';
 import { expireNode, write } from './commands/writes.js';
 
 export type StoreOptions = {
-  /** Directories that always exist and cannot be modified themselves, such as "/0" and "/1". */
+  /**
+   * Directories that always exist, such as "/0" and "/1". Commands can change their children, but
+   * not the directories themselves.
+   */
   readonly namespaces?: readonly string[];
   /** Number of past events that a watch can start from. Defaults to 1000. */
   readonly historyMax?: number;
@@ -90,8 +93,8 @@ export class Store {
   }
 
   /**
-   * Number of nodes with an expiration, including removed ones that `tidy` has not processed yet.
-   * No expire command is needed while it is 0.
+   * Number of nodes with an expiration. No expire command is needed while it is 0. Nodes in a
+   * removed directory still count until `tidy` has cleaned them up.
    */
   get expiringNodes(): number {
     return this.#tree.expiring.size;
@@ -127,8 +130,8 @@ export class Store {
   }
 
   /**
-   * Does one step of the cleanup that removing a large directory defers. The cleanup is invisible
-   * to clients. Returns true if none is left.
+   * Cleans up incrementally after the removal of a large directory, which clients cannot observe.
+   * Each call does one step and returns true if no work is left.
    */
   tidy(): boolean {
     return this.#tree.tidy();
@@ -230,8 +233,8 @@ export class Store {
   }
 
   /**
-   * Like `restore`, but incremental. The store is unchanged until the function that the generator
-   * returns is called.
+   * Like `restore`, but yields after each frame. The generator returns a function that swaps in the
+   * new content, and the store is unchanged until that function is called.
    */
   *restoreInParts(chunks: Iterable<Uint8Array>): Generator<undefined, () => void> {
     const content = yield* readSnapshot(chunks, this.#contentOptions());

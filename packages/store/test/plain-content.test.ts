@@ -1,4 +1,4 @@
-// Tests importing another program's nodes and events with their indexes.
+// Tests `Store.load`, which imports another program's nodes and events and preserves their indexes.
 import { Store } from '@corral/store';
 import type { Event, PlainContent, PlainNode } from '@corral/store';
 import { describe, expect, it } from 'vitest';

@@ -226,7 +226,8 @@ describe('a damaged snapshot', () => {
     );
   });
 
-  // Records for frames with valid checksums but invalid content, as only a buggy writer would produce.
+  // Hand-built records. The tests below wrap them in frames with valid checksums, to simulate the
+  // invalid content of a buggy writer.
   const headRecord = [1, 0, 0];
   const endRecord = (nodes: number): number[] => [5, nodes, 0];
   const fileRecord = (name: string): number[] => [

@@ -73,7 +73,7 @@ describe('Store.hash', () => {
       for (const path of [...paths].sort()) store.apply(set(path, 'new'));
       return store;
     });
-    // Both stores created the parent directory at index 1.
+    // The hashes can be equal because both stores create the parent directory at index 1.
     expect(stores[0]?.hash()).toMatch(/^[0-9a-f]{32}$/);
     expect(stores[0]?.hash()).toBe(stores[1]?.hash());
   });

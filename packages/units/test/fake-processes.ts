@@ -1,5 +1,5 @@
-// An in-memory `Processes` that records starts and signals in order. A process exits when the test
-// says so, or as scripted for its program.
+// An in-memory `Processes` that records starts and signals in order. Tests make a process exit
+// explicitly, or script its exit in advance.
 import type { NotifySocket } from '../src/processes/notify-socket.js';
 import type { ListedProcess } from '../src/processes/process-table.js';
 import type {
@@ -39,7 +39,7 @@ export class FakeProcesses implements Processes {
     this.#ignoringSigterm.add(path);
   }
 
-  /** Makes the program at `path` start `children`, each in its own group, and then exit. */
+  /** Makes the program at `path` spawn `children`, each in a new process group, and then exit. */
   forkOnStart(path: string, ...children: readonly string[]): void {
     this.#children.set(path, children);
     this.exitOnStart(path, {});
@@ -69,7 +69,7 @@ export class FakeProcesses implements Processes {
     return { pid, exited };
   }
 
-  /** Makes the running process of `path` start a child in its own group. */
+  /** Makes the running process of `path` spawn `file` in a new process group. */
   spawnChild(path: string, file: string): void {
     this.start({ ...this.#findRunning(path).request, file, words: [] });
   }

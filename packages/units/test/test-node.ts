@@ -17,7 +17,7 @@ import { FakeProcesses } from './fake-processes.js';
 export type TestNode = AsyncDisposable & {
   readonly path: string;
   readonly log: RecordingLog;
-  /** "UNIT STATE" changes, in order. */
+  /** The state changes so far, in order, each as "UNIT STATE". */
   readonly changes: readonly string[];
   readonly supervisor: Supervisor;
   /** The interface that the node's programs use. */

@@ -1,5 +1,5 @@
-// The response of POST /check, as the browser page reads it. These types are declared here because
-// importing cloudinit's would pull in Node's types.
+// The types of the POST /check response, as the browser page reads it. They duplicate cloudinit's
+// types, because importing those would pull Node's types into the browser code.
 
 export type Severity = 'error' | 'warning' | 'info';
 
@@ -8,7 +8,7 @@ export type ResponseFinding = {
   /** 1-based. 0 refers to the whole text. */
   readonly line: number;
   readonly column: number;
-  /** The column after the last character. */
+  /** The column after the last character of the offending text. */
   readonly endColumn?: number;
   readonly message: string;
   /** A suggested fix. Any lines after the first are text to paste. */
@@ -20,13 +20,13 @@ export type PlannedStep = {
   readonly kind: string;
   /** The description of the step, such as "writes /etc/motd". */
   readonly words: string;
-  /** The line in the cloud-config. Null for steps that every node gets. */
+  /** The cloud-config line that causes the step. Null if no line does, as for steps that run on every node. */
   readonly line: number | null;
   readonly settings?: readonly { readonly name: string; readonly value: string }[];
 };
 
 export type CheckResponse = {
-  /** Empty if the text is not a cloud-config. */
+  /** The steps that a node would perform. Empty if the text is not a cloud-config. */
   readonly plan: readonly PlannedStep[];
   readonly files: readonly { readonly findings: readonly ResponseFinding[] }[];
 };

@@ -14,7 +14,10 @@ export const helpText = `usage: cloud-config-validator [flags]
   --help
 `;
 
-/** Returns undefined for --help. Throws a ClusterError (E_USAGE) for invalid arguments. */
+/**
+ * Parses the command line into server options. Returns undefined for --help. Throws a ClusterError
+ * (E_USAGE) for invalid arguments.
+ */
 export function readConfig(args: readonly string[]): ValidatorOptions | undefined {
   const values = parseFlags(args);
   if (values.help === true) return undefined;

@@ -11,7 +11,7 @@ async function main(): Promise<void> {
   }
   const validator = await startValidator(config);
   process.stderr.write(`cloud-config-validator listening on ${validator.url}\n`);
-  // PID 1 ignores signals that it has no handler for, so it needs these to shut down gracefully.
+  // PID 1 ignores signals that it has no handler for, so install handlers to shut down gracefully.
   for (const signal of ['SIGTERM', 'SIGINT'] as const) {
     process.once(signal, () => void validator.close());
   }

@@ -22,8 +22,8 @@ import { runWithTimeout } from './time-limit.js';
 
 export type ValidatorRoutesOptions = {
   /**
-   * The host names that clients may use, in addition to IP addresses and localhost. If omitted, the
-   * enclosing server is responsible for rejecting foreign requests.
+   * The host names that clients may use in the Host header, in addition to IP addresses and
+   * localhost. If omitted, the enclosing server must check the Host and Origin headers itself.
    */
   readonly names?: readonly string[];
 };
@@ -72,7 +72,10 @@ export function validatorRoutes(
   done();
 }
 
-/** The message is repeated as a finding in `result`, so that scripts that only read findings also see it. */
+/**
+ * Sends an error response. The message is repeated as a finding in `result`, for scripts that only
+ * read findings.
+ */
 function sendError(reply: FastifyReply, code: number, message: string): FastifyReply {
   return reply.code(code).send({ message, result: [{ kind: 'error', line: 0, message }] });
 }
@@ -81,17 +84,19 @@ function isUnreadable(error: Error): boolean {
   return error instanceof CloudinitError || error instanceof TextEncodingError;
 }
 
-/** A request without a body yields an empty buffer. */
 function bodyToBuffer(body: unknown): Buffer {
   return Buffer.isBuffer(body) ? body : Buffer.alloc(0);
 }
 
 const reportFileName = 'cloud-config';
 
-/** The page is not tied to a node, so address variables stay unsubstituted. */
+/** The validator does not know which node the config is for, so variables such as $private_ipv4 get no values. */
 const noAddresses = {};
 
-/** Throws a CloudinitError or TextEncodingError if the bytes cannot be decoded as text. */
+/**
+ * Builds the response for POST /check. Throws a CloudinitError or TextEncodingError if the bytes
+ * cannot be decoded as text.
+ */
 function checkText(bytes: Buffer) {
   const { text, notes } = readUserData(bytes);
   const data = parseUserData(text, { notes });
@@ -102,8 +107,8 @@ function checkText(bytes: Buffer) {
 }
 
 /**
- * Returns the original's report, or null if there are no findings. Throws like `checkText`.
- * (coreos/container-linux-userdata-validator, validate.go)
+ * Returns the findings in the format of CoreOS's original web validator, or null if there are none.
+ * Throws like `checkText`. (coreos/container-linux-userdata-validator, validate.go)
  */
 function referenceResult(bytes: Buffer): readonly ReferenceEntry[] | null {
   const entries = referenceEntries(parseUserData(userDataText(bytes)));

@@ -4,8 +4,8 @@ import { Script } from 'node:vm';
 const script = new Script('work()');
 
 /**
- * Returns undefined if `work` timed out. It can be interrupted at any point, so it must not leave
- * shared state half updated.
+ * Runs the synchronous function `work` and returns its result, or undefined if it times out. A
+ * timeout can interrupt `work` at any point, so it must not leave shared state half updated.
  */
 export function runWithTimeout<T extends object>(timeoutMs: number, work: () => T): T | undefined {
   let result: T | undefined;
@@ -15,7 +15,8 @@ export function runWithTimeout<T extends object>(timeoutMs: number, work: () => 
   try {
     script.runInNewContext({ work: runAndStore }, { timeout: timeoutMs });
   } catch (error) {
-    // The timeout error is created in the new context, so it is not an instance of our `Error`.
+    // The timeout error comes from the new VM context, so `instanceof Error` would be false. Check
+    // its code instead.
     const { code } = error as { readonly code?: unknown };
     if (code !== 'ERR_SCRIPT_EXECUTION_TIMEOUT') throw error;
   }

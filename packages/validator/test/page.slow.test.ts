@@ -103,7 +103,7 @@ describe.skipIf(!hasBrowser)('validator page', () => {
     await finding('unrecognized key "hostnme"').click();
     await page.keyboard.type('hostname');
     await verdict('no findings').waitFor();
-    // The browser decides how many undo steps the typed text takes.
+    // Press Ctrl+Z repeatedly, because the browser decides how many undo steps the typed text takes.
     const undoStates: string[] = [];
     while (undoStates.length < 12 && undoStates.at(-1) !== longText) {
       await page.keyboard.press('Control+z');

@@ -1,5 +1,5 @@
-// Checks a whole history for linearizability, both key by key and for the order of indexes across
-// all keys.
+// Checks a history for linearizability. Each key is checked separately, and the order of the
+// store's indexes is checked across all keys.
 import type { History, Operation, Version } from '../history/history.js';
 import { versionAfter } from '../history/describe.js';
 import { compile, type Committed, type CompileOptions, type Contradiction } from './compile.js';
@@ -10,9 +10,9 @@ import { search } from './search.js';
 
 export type CheckOptions = {
   /**
-   * Resolves a write with an unknown outcome from the members' logs after the run. Returns the
-   * index that it wrote, `never` if it is in no log or changed nothing, or undefined if the logs do
-   * not tell.
+   * Looks up a write that got no response in the members' Raft logs after the run. Returns the
+   * index at which it took effect, or 'never' if it is in no log or changed nothing. Returns
+   * undefined if the logs cannot decide that.
    */
   readonly committed?: Committed;
   /** The keys that existed before the first operation. All other keys start out absent. */
@@ -38,20 +38,29 @@ export type Violation = {
   readonly key: string;
   /** A one-sentence explanation. */
   readonly reason: string;
-  /** The smallest self-contradictory subset of the history, in invocation order. */
+  /** The smallest subset of the history that was found to contradict itself, in invocation order. */
   readonly operations: readonly Operation[];
   /** The operation in `operations` that must have taken effect, but cannot be linearized. */
   readonly impossible: Operation;
-  /** The longest valid linearization of this key's operations, up to the point where no operation fits. */
+  /**
+   * The longest order of this key's operations that is consistent with their responses. No
+   * remaining operation can validly follow it.
+   */
   readonly order: readonly Operation[];
-  /** The key's version after `order`, or undefined if the key is absent. */
+  /**
+   * The key's version at the end of `order`, just before the impossible operation. Undefined if the
+   * key is absent.
+   */
   readonly before: Version | undefined;
 };
 
-/** The search hit its step limit. The run proves nothing, and counts as failed. */
+/** The verdict if the search hit its step limit. Linearizability was not proven, so the run counts as failed. */
 export type Undecided = { readonly kind: 'unknown'; readonly key: string; readonly steps: number };
 
-/** Checks whether some total order of the operations respects real time and explains every response. */
+/**
+ * Checks linearizability: whether the operations can be put in one sequence that respects their
+ * real-time order and is consistent with every response.
+ */
 export function checkHistory(history: History, options: CheckOptions = {}): Verdict {
   const { operations } = history;
   const outOfOrder = findOutOfOrder(operations);
@@ -85,7 +94,10 @@ export function checkHistory(history: History, options: CheckOptions = {}): Verd
   };
 }
 
-/** Returns the number of search steps if the key is linearizable, and otherwise the verdict. */
+/**
+ * Checks the operations on one key. Returns the number of search steps if they are linearizable,
+ * and otherwise the failing verdict.
+ */
 function checkKey(
   key: string,
   operations: readonly Operation[],
@@ -117,7 +129,10 @@ function checkKey(
   return result.steps;
 }
 
-/** Linearizes all other operations, to show the state of the key at the point of the impossible one. */
+/**
+ * Turns a contradiction into a violation. To show what state the key was in, it orders all
+ * operations except the impossible one.
+ */
 function explainContradiction(
   { reason, operations: subset }: Contradiction,
   operations: readonly Operation[],

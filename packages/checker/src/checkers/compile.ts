@@ -1,13 +1,13 @@
-// Compiles the operations on one key into the input of the linearizability search: the steps, the
-// observed versions, and the write that created each version. The store's indexes fix most of the
-// order here, before any search.
+// Converts the operations on one key into the input of the linearizability search: one step per
+// operation, the versions of the key that clients observed, and the write that created each
+// version. The store's indexes already determine most of the order, which leaves little to search.
 import type { Action, Operation, Outcome, Version } from '../history/history.js';
 import { Step, type WriteGroup, type ObservedVersion } from './step.js';
 import { groupEquivalentWrites, assignWritersByValue } from './unindexed-writes.js';
 
 /**
- * Looks up a write in the members' logs after the run. Returns its index, 'never' if it will never
- * take effect, or undefined if the logs do not tell.
+ * Looks up a write in the members' Raft logs after the run. Returns its index, 'never' if it will
+ * never take effect, or undefined if the logs cannot decide that.
  */
 export type Committed = (operation: Operation) => number | 'never' | undefined;
 
@@ -16,27 +16,30 @@ export type CompileOptions = {
   /** The key's version before the first operation. */
   readonly initial?: Version | undefined;
   /**
-   * If set, only these operations are checked. Of the others, reads are ignored and writes may take
-   * effect at any time.
+   * If set, only these operations are checked. Any other read is ignored, and any other write may
+   * take effect at any time.
    */
   readonly checked?: ReadonlySet<Operation> | undefined;
   /**
-   * True if `operations` is only a subset of those on the key. The omitted ones may have written
-   * any observed version, so only indexes are checked.
+   * True if `operations` is only a subset of the operations on the key. Only the order of indexes
+   * is then checked, because an omitted write may have created any observed version.
    */
   readonly isSubset?: boolean | undefined;
 };
 
-/** The input of the search. */
+/** The input of the linearizability search for one key. */
 export type Problem = {
   readonly kind: 'problem';
   /** The steps of completed operations, in invocation order. */
   readonly steps: readonly Step[];
-  /** The observed versions, sorted by index. */
+  /** The versions of the key that appear in responses, sorted by index. */
   readonly versions: readonly ObservedVersion[];
   /** Whether any completed write has an unknown index. */
   readonly hasUnindexedWrites: boolean;
-  /** Writes with an unknown outcome and an unknown index. They may take effect at any time, or never. */
+  /**
+   * Groups of interchangeable writes whose outcome and index are both unknown. Each may take effect
+   * at any time after its invocation, or never.
+   */
   readonly unknownWriteGroups: readonly WriteGroup[];
   readonly initial: Version | undefined;
 };
@@ -48,7 +51,10 @@ export type Contradiction = {
   readonly operations: readonly Operation[];
 };
 
-/** `operations` must be the operations on one key, in invocation order. */
+/**
+ * Builds the search input, or returns a contradiction that is evident without a search.
+ * `operations` must all be on one key, in invocation order.
+ */
 export function compile(
   operations: readonly Operation[],
   options: CompileOptions = {},
@@ -136,7 +142,10 @@ class Compiler {
     if (quorum) step.storeIndex = outcome.index ?? 0;
   }
 
-  /** Returns true if the write is only assumed, and so needs no step in the search. */
+  /**
+   * Fills in the step for a successful write. Returns true if the write is excluded from the check
+   * (`isAssumed`), in which case the search does not need the step.
+   */
   #constrainWrite(step: Step, action: Write, outcome: OkOutcome, isAssumed: boolean): boolean {
     const { node, previous } = outcome;
     setEffect(step, action);
@@ -233,7 +242,8 @@ class Compiler {
       createdIndex !== index &&
       !this.#versions.has(createdIndex)
     ) {
-      // The createdIndex implies a creating write, which no other response may have shown.
+      // The key's createdIndex proves that a write created the key at that index. Record that
+      // version, even if no response showed it.
       this.#versions.set(
         createdIndex,
         createVersion(createdIndex, createdIndex, undefined, observer),
@@ -369,7 +379,7 @@ function assignPositions(steps: Step[]): Step[] {
   return steps;
 }
 
-/** Builds a problem that checks only the order of indexes. */
+/** Builds the search input for a subset of a key's operations. Only the order of indexes is checked. */
 function createSubsetProblem(allSteps: readonly Step[], versions: ObservedVersion[]): Problem {
   const steps = allSteps.filter((step) =>
     step.effect === 'none'

@@ -1,5 +1,5 @@
 // Explains a violation with a minimal set of contradicting operations and a one-sentence reason.
-// The rest of the history is only background: its writes may take effect at any time, and its reads
+// While such a set is tested, writes outside it may take effect at any time, and reads outside it
 // are ignored.
 import type { Operation, Version } from '../history/history.js';
 import {
@@ -20,7 +20,10 @@ export type Explanation = {
   readonly impossible: Operation;
 };
 
-/** Explains why the search over all operations on a key, whose outcome is `result`, found no valid order. */
+/**
+ * Explains why no valid order exists. `result` is the failed search over `operations`, which are
+ * all the operations on one key.
+ */
 export function explain(
   operations: readonly Operation[],
   result: SearchResult,
@@ -30,7 +33,8 @@ export function explain(
   const linearized = new Set(order);
   const blockedEnd = result.blockedStep.end;
   const index = result.blockedStep.expectedIndex + result.blockedStep.staleReadIndex;
-  // Include the write that the blocked operation observed, even if it was invoked later.
+  // The write whose version the blocked operation saw is relevant, even if it was invoked after
+  // that operation returned.
   const isObservedWrite = (operation: Operation): boolean =>
     index > 0 && writtenIndex(operation) === index;
   const invoked = operations.filter((operation) => {
@@ -47,8 +51,8 @@ export function explain(
   }
   const compileInContext = (subset: readonly Operation[]): Problem | undefined =>
     asProblem(compile(invoked, { ...options, checked: new Set(subset) }));
-  // Exclude operations that returned later, because their responses may depend on operations
-  // invoked later.
+  // Leave out operations that returned after the blocked one. Their responses may depend on later
+  // operations, which are not included.
   const candidates = invoked.filter((operation) => {
     const { outcome, returnedAt = blockedEnd } = operation;
     return outcome.kind === 'unknown' || returnedAt <= blockedEnd || isObservedWrite(operation);
@@ -62,7 +66,10 @@ export function explain(
 
 type CompileSubset = (subset: readonly Operation[]) => Problem | undefined;
 
-/** Removes halves, then quarters and so on, as long as the rest is still not linearizable (Zeller's ddmin). */
+/**
+ * Shrinks a non-linearizable set of operations. Tries removing halves, then quarters and so on, and
+ * keeps each removal that leaves the set non-linearizable (Zeller's ddmin).
+ */
 function minimize(
   operations: readonly Operation[],
   compileCandidate: CompileSubset,
@@ -81,7 +88,10 @@ function minimize(
   return current;
 }
 
-/** A search that gives up proves nothing, so its subset counts as linearizable. */
+/**
+ * Returns false only for a proven violation: a contradiction (undefined), or a search that finds no
+ * order. Hitting the step limit proves nothing, so it returns true.
+ */
 function isLinearizable(problem: Problem | undefined): boolean {
   return problem !== undefined && search(problem, 100_000).kind !== 'none';
 }

@@ -6,7 +6,10 @@ import { observedIndex } from '../history/describe.js';
 
 export type OutOfOrder = { readonly earlier: Operation; readonly stale: Operation };
 
-/** Finds the first operation that reported an older index than an operation that returned before it was invoked. */
+/**
+ * Finds the first operation whose response has a stale index, meaning that another operation had
+ * reported a newer one before it was invoked.
+ */
 export function findOutOfOrder(operations: readonly Operation[]): OutOfOrder | undefined {
   const byInvocation = sortBy(operations, (operation) => operation.invokedAt);
   const byReturn = sortBy(operations, returnTime);
@@ -47,8 +50,8 @@ function returnTime(operation: Operation): number {
 }
 
 /**
- * Skips sorting if the input is already sorted. Recorders emit operations in either invocation or
- * return order, so one of the two sorts is only a scan.
+ * Sorts the operations by a timestamp, unless they are already sorted. Histories are recorded in
+ * either invocation or return order, so one of the two sorts can usually be skipped.
  */
 function sortBy(
   operations: readonly Operation[],

@@ -1,7 +1,7 @@
 // Checks lease-based locks against the store's guarantees. Two clients may briefly both believe
-// that they hold a lock, because a client's clock cannot tell it that its lease has expired on the
-// server. What counts is the order of revisions, by which the store accepts or rejects guarded
-// writes.
+// that they hold a lock, because a client cannot know exactly when its lease expires on the server.
+// So this checks only the order of revisions, which decides whether the store accepts a write that
+// is conditional on holding the lock.
 import type { History, LockHold, Mark } from '../history/history.js';
 
 export type LockVerdict =
@@ -15,12 +15,16 @@ export type LockVerdict =
     };
 
 /**
- * How long a lease may outlive its TTL, to allow for an election and for the member's check for
- * expired leases. It is generous, because the machine may be shared.
+ * How long a lease may outlive its TTL. This allows for a leader election, and for the interval at
+ * which a member looks for expired leases. It is generous, because other processes may slow the
+ * machine down.
  */
 const graceMs = 10_000;
 
-/** `marks` show when the cluster was healthy. A lease only has to expire on time during those periods. */
+/**
+ * Checks mutual exclusion and lease expiry. `marks` are the cluster events, such as faults. A lease
+ * only has to expire on time while none is in progress.
+ */
 export function checkLocks({ holds = [], marks }: Pick<History, 'holds' | 'marks'>): LockVerdict {
   const queuesByLock = new Map<string, LockHold[]>();
   for (const hold of holds) {
@@ -38,7 +42,10 @@ export function checkLocks({ holds = [], marks }: Pick<History, 'holds' | 'marks
   return { kind: 'exclusive', locks: queuesByLock.size, holds: acquired.length };
 }
 
-/** Once a client holds the lock, the store must accept no guarded write from a client with an older key. */
+/**
+ * Checks mutual exclusion for one lock. Once a client has acquired it, the store must reject
+ * guarded writes from all earlier holders.
+ */
 function checkQueue(queue: readonly LockHold[]): LockVerdict | undefined {
   let previousWriter: LockHold | undefined;
   for (const hold of [...queue].sort((a, b) => a.createRevision - b.createRevision)) {
@@ -62,7 +69,8 @@ function checkHold(hold: LockHold, marks: readonly Mark[]): string | undefined {
     const elapsedMs = Math.round(goneAt - renewedAt);
     return `lost its lease ${elapsedMs} ms after a renewal that was granted for ${ttl} ms`;
   }
-  // Marks can only extend the deadline, so a lease that ended in time needs no pass over them.
+  // Cluster events can only extend the expiry deadline, so skip searching them if the lease ended
+  // in time.
   if (seenAt - leftAt - ttl <= graceMs) return undefined;
   const overdueMs = seenAt - findLastDisturbance(leftAt, seenAt, marks) - ttl;
   if (overdueMs <= graceMs) return undefined;

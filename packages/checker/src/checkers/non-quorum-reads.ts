@@ -1,7 +1,7 @@
 // Checks non-quorum reads. A member serves them from its local store, which may lag but never goes
-// backward. So the response must be a state that the key really had, and that was not already
-// overwritten at an index that the same member reported to the same client. `search.ts` checks that
-// the read did not return a future state.
+// backward. So a read must return a state that the key really had. That state must also be at least
+// as recent as the highest index that the member has already reported to this client. `search.ts`
+// checks that the read did not return a future state.
 import type { Operation } from '../history/history.js';
 import { describeOperation, observedIndex } from '../history/describe.js';
 import type { Problem } from './compile.js';
@@ -27,8 +27,8 @@ export function computeReadFloors(
 }
 
 /**
- * Returns the reason why `read` is impossible, or undefined if it is valid. `problem` is the
- * compiled problem for its key.
+ * Returns the reason why the response to `read` is impossible, or undefined if it is valid. `floor`
+ * comes from `computeReadFloors`, and `problem` is the search input for the read's key.
  */
 export function checkNonQuorumRead(
   read: Operation,
@@ -53,8 +53,8 @@ export function checkNonQuorumRead(
 }
 
 /**
- * Checks a read that found no key, on a member at `memberIndex`. Unless `isExact`, the member may
- * have been further ahead.
+ * Checks a read that found the key absent. Its member had applied changes up to `memberIndex`, and
+ * possibly further unless `isExact`.
  */
 function checkAbsence(
   read: Operation,
@@ -66,7 +66,7 @@ function checkAbsence(
   if (newest === undefined || newest.isDeletion) return undefined;
   if (!isExact && versions.some((version) => version.index > memberIndex && version.isDeletion))
     return undefined;
-  // A delete with an unknown index may have come after that write.
+  // The absence is valid if a delete with an unknown index may have followed the newest write.
   const writeStart = newest.writer?.start ?? -Infinity;
   const mayBeLaterDelete = ({ effect, isIndexed, end }: Step): boolean =>
     effect === 'remove' && !isIndexed && end >= writeStart;

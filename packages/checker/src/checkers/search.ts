@@ -1,13 +1,13 @@
-// Searches for an order of the steps that explains every response. This is the Wing and Gong
-// algorithm with Lowe's memoization ("Testing for linearizability", 2017), plus two shortcuts that
-// v2 responses allow:
+// Searches for an order of the steps that is consistent with every response. This is the Wing and
+// Gong algorithm with Lowe's memoization ("Testing for linearizability", 2017), plus two shortcuts
+// that v2 responses allow:
 //
 // - A read that is valid now is taken immediately, because it changes nothing.
 // - Versions occur in index order, so a write with a known index has only one position.
 //
-// The only remaining choices are writes without an index. A write that may never have taken effect
-// is only tried where it enables a step that is otherwise impossible. This loses nothing, because
-// any valid order can be reduced to one in which that holds for every such write.
+// So the search only branches on writes without an index. A write that may never have taken effect
+// is only tried where it enables an otherwise impossible step. No valid order is missed this way,
+// because such a write can be dropped from an order wherever it enables nothing.
 import type { Problem } from './compile.js';
 import {
   canApply,
@@ -39,7 +39,10 @@ export function search(problem: Problem, stepsMax: number): SearchResult {
   return new Search(problem, stepsMax).run();
 }
 
-/** A candidate for the next write. `step` writes `version`, or an unobserved version if that is undefined. */
+/**
+ * A write that the search may apply next. `step` is undefined for a write outside the checked
+ * operations. `version` is undefined if no response showed the written version.
+ */
 type Move = { readonly step: Step | undefined; readonly version: ObservedVersion | undefined };
 
 /** A point at which the search had several moves, and to which it can backtrack. */
@@ -49,41 +52,41 @@ type ChoicePoint = {
   moves: readonly Move[];
   nextMoveIndex: number;
   /**
-   * True once no guesses are left to add to `moves`. Guesses are writes that may never have taken
-   * effect, and are tried last.
+   * False while guesses still have to be tried, after the other moves. A guess is a write that may
+   * never have taken effect.
    */
   hasGuessed: boolean;
-  /** Whether `#visit` has recorded this point. */
+  /** Whether this point has been added to `#visited`. */
   isVisited: boolean;
 };
 
 class Search {
   readonly #problem: Problem;
   readonly #stepsMax: number;
-  /** The sentinel at the head of the linked list of untaken steps, which is in invocation order. */
+  /** The sentinel at the head of the linked list of pending steps, which are in invocation order. */
   readonly #head: Step;
   readonly #taken: Step[] = [];
   readonly #choicePoints: ChoicePoint[] = [];
   /**
-   * The configurations visited since the first dead end, by `#memoKey`. Each entry records how many
-   * writes of each group were used. A revisit that has used at least as many cannot find anything
-   * new.
+   * The search states visited since the first dead end, by `#memoKey`. Each entry records how many
+   * unknown-outcome writes of each group had been used. Returning to the state with at least as
+   * many used cannot find anything new.
    */
   readonly #visited = new Map<string, ReadonlyMap<WriteGroup, number>[]>();
-  /** The group of each unknown-outcome write that is currently taken. */
+  /** The group of each unknown-outcome write in `#taken`. */
   readonly #usedGroups: WriteGroup[] = [];
-  /** Whether one unknown-outcome write can enable another. */
+  /** Whether any unknown-outcome write has a precondition, so that another such write may enable it. */
   readonly #hasDependentWrites: boolean;
   #state: State;
   #steps = 0;
-  /** The number of taken steps that belong to completed operations. */
+  /** The number of steps in `#taken` that belong to completed operations. */
   #completedCount = 0;
-  /** The earliest end time of an untaken step. Steps invoked after this time must wait. */
+  /** The earliest end time of any pending step. A step that was invoked after this time cannot be taken yet. */
   #earliestEnd = Infinity;
   #urgentStep: Step;
-  /** Whether a pending step waits for something other than an observed version. */
+  /** Whether some pending step is not tied to a known index, so that an unknown-outcome write might enable it. */
   #hasWaitingStep = false;
-  /** The number of completed operations in the longest order. */
+  /** The number of completed operations in `#longest`, the longest valid order found so far. */
   #longestCompletedCount = 0;
   /** The length of the common prefix of `#taken` and the longest order. */
   #sharedPrefixLength = 0;
@@ -129,8 +132,8 @@ class Search {
   }
 
   /**
-   * Takes every read that is valid now. Returns false if a read can no longer happen because its
-   * version was overwritten.
+   * Takes every read that is valid in the current state. Returns false at a dead end, where the
+   * version that a pending read saw has already been overwritten.
    */
   #takeReads(): boolean {
     const state = this.#state;
@@ -253,7 +256,10 @@ class Search {
     }
   }
 
-  /** Returns the unknown-outcome writes that may come next and that enable a step that is impossible now. */
+  /**
+   * Returns the guesses worth trying: unknown-outcome writes that may come next, and that would
+   * enable a currently impossible step.
+   */
   #findGuesses(): Move[] {
     const moves: Move[] = [];
     for (const { steps, usedCount } of this.#problem.unknownWriteGroups) {
@@ -329,21 +335,24 @@ class Search {
   }
 
   /**
-   * Encodes the pending steps and the key's state, ignoring unknown-outcome writes. Configurations
-   * with the same key have the same continuations.
+   * Encodes the search state for memoization: the pending steps and the key's state, but not which
+   * unknown-outcome writes were used. Equal strings mean that the rest of the search is the same.
    */
   #memoKey(): string {
     const { versionCount, index, present, value, createdIndex } = this.#state;
     const pendingPositions: number[] = [];
     for (let step = this.#head.next; step !== undefined; step = step.next) {
-      if (step.position - pendingPositions.length === this.#completedCount) break; // This step and all later ones are untaken.
+      if (step.position - pendingPositions.length === this.#completedCount) break; // No later step has been taken, so the rest need not be listed.
       pendingPositions.push(step.position);
     }
     const state = [versionCount, index === unobservedIndex, present, createdIndex, value ?? null];
     return `${this.#completedCount} ${pendingPositions.join()} ${JSON.stringify(state)}`;
   }
 
-  /** Records the current configuration. Returns false if an earlier visit has already covered it. */
+  /**
+   * Marks the current search state as visited. Returns false if an earlier visit has already
+   * explored everything that is reachable from here.
+   */
   #visit(): boolean {
     const memoKey = this.#memoKey();
     const earlierVisits = this.#visited.get(memoKey) ?? [];

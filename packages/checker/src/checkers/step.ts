@@ -6,24 +6,24 @@ import type { Operation, Precondition } from '../history/history.js';
 export const unobservedIndex = -1;
 
 /**
- * How a step changes the key. `renew` assigns a new createdIndex, `rewrite` keeps the existing one,
- * and `put` keeps it if the key exists.
+ * How a step changes the key. `renew`, `rewrite` and `put` all write a value. `renew` assigns a new
+ * createdIndex, `rewrite` keeps the existing one, and `put` keeps it only if the key exists.
  */
 export type Effect = 'none' | 'renew' | 'rewrite' | 'put' | 'remove';
 
 /** A version of the key that some response revealed, identified by its index. Versions occur in index order. */
 export type ObservedVersion = {
   readonly index: number;
-  /** 0 until a response reveals it. */
+  /** The index at which the key was created, or 0 until a response reveals it. */
   createdIndex: number;
-  /** Undefined for a deletion, or until a response reveals it. */
+  /** Undefined for a deletion, or while no response has revealed the value. */
   value: string | undefined;
   isDeletion: boolean;
   /** The write that created this version, if that is certain. */
   writer: Step | undefined;
   /**
-   * True if an operation outside the checked set wrote this version, so that it may appear whenever
-   * it is needed.
+   * True if this version's write is not among the operations being checked. The search may then
+   * apply the version at any time.
    */
   isAssumed: boolean;
   /** The first operation whose response revealed this version. Undefined for the initial state. */
@@ -40,13 +40,13 @@ export type State = {
   readonly index: number;
   readonly present: boolean;
   readonly value: string | undefined;
-  /** 0 if unknown. */
+  /** The index at which the key was created, or 0 if unknown. */
   readonly createdIndex: number;
 };
 
 /**
- * Unknown-outcome writes with the same preconditions and effect. They are interchangeable, so the
- * search always takes the first unused one.
+ * A set of unknown-outcome writes with the same preconditions and effect. They are interchangeable,
+ * so the search always takes the first unused one.
  */
 export type WriteGroup = { readonly steps: Step[]; usedCount: number };
 
@@ -68,8 +68,8 @@ export class Step {
   /** The precondition of a failed compare. The key must exist and must not match it. */
   failedCompare: Precondition | undefined;
   /**
-   * The store's index when it evaluated the request. All changes up to this index had happened, and
-   * no later ones.
+   * The store's index when it evaluated the request, or 0 if unknown. Exactly the changes up to
+   * this index had been applied by then.
    */
   storeIndex = 0;
   /**

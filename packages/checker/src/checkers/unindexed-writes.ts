@@ -1,11 +1,11 @@
-// Handles writes whose index no response revealed. It determines which observed versions each one
-// may have created, and which of them are interchangeable. If every value is written only once, the
-// search has no choices left.
+// Handles writes whose index appears in no response. Determines which observed versions each write
+// may have created, and which writes are interchangeable. If no value is written twice, this leaves
+// the search nothing to choose.
 import type { WriteGroup, ObservedVersion, Step } from './step.js';
 
 /**
- * Assigns a writer to each observed version that lacks one, if exactly one write can have created
- * it. Returns the remaining writes, or a version that no write can have created.
+ * Matches observed versions to their writes by value, wherever only one write fits. Returns the
+ * writes that are still unmatched. If no write fits some version, returns that version instead.
  */
 export function assignWritersByValue(
   unindexedWrites: Step[],
@@ -42,8 +42,9 @@ export function canWriteVersion(step: Step, version: ObservedVersion): boolean {
 }
 
 /**
- * Groups the unknown-outcome writes that have the same preconditions and indistinguishable effects.
- * All values that no operation refers to count as the same value.
+ * Groups the unknown-outcome writes that are interchangeable, because they have the same
+ * preconditions and effect. Written values that no other operation reads or compares against are
+ * treated as equal.
  */
 export function groupEquivalentWrites(
   unindexedWrites: readonly Step[],

@@ -13,8 +13,8 @@ export type WatchVerdict =
     };
 
 /**
- * The number of changes in the store's event history, from which late watchers catch up (etcd 2.3,
- * "waiting for a change").
+ * The number of changes that the store keeps in its event history, so that a watch can start from a
+ * past index (etcd 2.3, "waiting for a change").
  */
 const eventHistorySize = 1_000;
 
@@ -23,7 +23,10 @@ export type WatchOptions = {
   readonly transactions?: boolean;
 };
 
-/** `knownChanges` are changes that certainly happened, according to acknowledged writes or the members' logs. */
+/**
+ * Checks the events that the watchers received. `knownChanges` are changes that certainly happened,
+ * according to acknowledged writes or the members' logs.
+ */
 export function checkWatch(
   watchers: readonly Watcher[],
   knownChanges: readonly Change[] = [],
@@ -38,7 +41,8 @@ export function checkWatch(
     let lastIndex = (watcher.from ?? 1) - 1;
     for (const change of watcher.changes) {
       const id = changeId(change);
-      // The first change must not be older than the requested start index.
+      // A change is new unless it was seen before or, for the watcher's first change, precedes the
+      // requested start index.
       const isNew = !seen.has(id) && (seen.size > 0 || change.index > lastIndex);
       const reason = checkNextChange(change, lastIndex, isNew, changesById.get(id));
       if (reason !== undefined) return createViolation(watcher, change.index, reason);
@@ -55,7 +59,10 @@ export function checkWatch(
   return { kind: 'complete', watchers: watchers.length, changes: allChanges.length };
 }
 
-/** `expected` is the same change as other clients saw it. */
+/**
+ * Returns the reason why a watcher's next change is invalid, if it is. `expected` is the same
+ * change as other clients saw it.
+ */
 function checkNextChange(
   change: Change,
   lastIndex: number,
@@ -70,7 +77,10 @@ function checkNextChange(
   return `saw ${describeChange(change)}, but other clients saw ${describeChange(expected)}`;
 }
 
-/** Looks for a change that `watcher` should have seen, and for "index cleared" errors that were not justified. */
+/**
+ * Looks for a change that `watcher` missed, or an "index cleared" error for an index that the store
+ * should still have had.
+ */
 function checkCompleteness(
   watcher: Watcher,
   allChanges: readonly Change[],
@@ -89,8 +99,8 @@ function checkCompleteness(
     return createViolation(watcher, after + 1, `${reason}, only ${next - after} changes later`);
   }
   const seen = new Set(changes.map(changeId));
-  // `allChanges` is sorted by index, so one pass over the cleared ranges is enough. They are sorted
-  // in reverse, so that `pop` yields the next one.
+  // Walk through the cleared ranges in step with `allChanges`, which is sorted by index. The ranges
+  // are sorted in reverse, so that `pop` yields the next one.
   const ranges = cleared.toSorted((a, b) => b.after - a.after);
   let clearedBelow = -Infinity;
   for (const change of allChanges) {

@@ -17,7 +17,7 @@ type JepsenEvent = {
   readonly value: string;
 };
 
-/** Uses line numbers as timestamps, so only the order of the lines matters. */
+/** Parses a Jepsen history. Line numbers serve as timestamps, so only the order of the lines matters. */
 export function readJepsen(lines: Iterable<string>): History {
   const operations: Operation[] = [];
   const pendingByProcess = new Map<string, number>();
@@ -125,7 +125,7 @@ function fromAction(action: Action): [string, string] | undefined {
   return ['cas', `[${toEdn(action.previous.value)} ${toEdn(action.value)}]`];
 }
 
-/** Writes integers and nil literally, and everything else as a string. */
+/** Formats a value as EDN. Integers and nil are written literally, and everything else as a string. */
 function toEdn(value = 'nil'): string {
   return /^(nil|-?\d+)$/.test(value) ? value : JSON.stringify(value);
 }

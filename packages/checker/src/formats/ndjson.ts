@@ -1,7 +1,7 @@
-// Reads and writes histories as newline-delimited JSON. The first line is metadata. Then, in time
-// order, come two lines per operation (invocation and completion) and one per mark. Lock holds and
-// watch events belong to no single operation and come last. Older files have none. Times are
-// integer nanoseconds.
+// Reads and writes histories as newline-delimited JSON. The first line is metadata. It is followed,
+// in time order, by two lines per operation (invocation and completion) and one per cluster event.
+// Lock holds and watch events come last, and are absent in older files. Times are integer
+// nanoseconds.
 import type {
   Action,
   Change,
@@ -57,8 +57,7 @@ export function* writeHistory(history: History, meta: HistoryMetadata = {}): Gen
     };
     events.push({ time, format: () => toLine(time, 'mark', mark) });
   }
-  // At equal times, an invocation sorts before its completion, because the sort is stable and it
-  // was added first.
+  // The sort is stable, so an invocation stays before its completion even if their times are equal.
   for (const event of events.sort((a, b) => a.time - b.time)) yield event.format();
   yield* holdAndWatcherLines(history.holds ?? [], history.watchers ?? []);
 }
@@ -79,7 +78,7 @@ export class HistoryReader {
   readonly #holds: LockHold[] = [];
   readonly #watchers = new Map<string, Watcher & { readonly changes: Change[] }>();
 
-  /** Throws a HistoryFormatError if the line is invalid. */
+  /** Parses the next line. Throws a HistoryFormatError if it is invalid. */
   add(line: string): void {
     this.#lineNumber += 1;
     // Some editors begin a file with a byte order mark.
@@ -226,7 +225,7 @@ export class HistoryReader {
       const event: unknown = JSON.parse(text);
       if (typeof event === 'object' && event !== null) return event as JsonEvent;
     } catch {
-      // Reported below.
+      // Fall through to the error below.
     }
     return this.#fail(`not a JSON object: ${text.slice(0, 60)}`);
   }

@@ -59,13 +59,16 @@ export function describeVersion(version: Version | undefined): string {
   return `${quote(version.value)}${index}`;
 }
 
-/** The index that a successful write's response reported for that write, or 0 if there is none. */
+/**
+ * Returns the index at which a successful write took effect, or 0 if the operation is no such write
+ * or the response has no index.
+ */
 export function writtenIndex({ action, outcome }: Operation): number {
   if (action.kind === 'get' || outcome.kind !== 'ok') return 0;
   return (outcome.node?.modifiedIndex ?? 0) || (outcome.index ?? 0);
 }
 
-/** The highest index that the response proves to exist, or 0 if there is none. */
+/** Returns the highest store index in the operation's response, or 0 if there is none. */
 export function observedIndex({ outcome }: Operation): number {
   if (outcome.kind === 'refused') return outcome.index ?? 0;
   if (outcome.kind !== 'ok') return 0;

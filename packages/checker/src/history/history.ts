@@ -1,10 +1,10 @@
-// The history of client requests and responses, which is the input of every checker. Whatever
-// drives the clients records it: the simulation, a workload on a live cluster, or a test. This
-// package does not know which.
+// The history of client requests and responses, which is the input of every checker. It is recorded
+// by the code that drives the clients, such as the simulation, a workload on a live cluster, or a
+// test. This package does not depend on which.
 
 /**
- * A key's value as a client saw it. The indexes are the store's, or 0 if the source reported none,
- * as in the history of a plain register.
+ * A key's value as a client saw it, with the store's indexes. An index is 0 if it was not reported,
+ * as in a Jepsen register history.
  */
 export type Version = {
   readonly value: string;
@@ -14,7 +14,10 @@ export type Version = {
 
 /** The operation that a client requested on one key. A compare must have a `prevValue`, a `prevIndex` or both. */
 export type Action =
-  /** Without `quorum`, the response may be stale, but never older than the client's previous response. */
+  /**
+   * Without `quorum`, the response may be stale, but never older than what the same member has
+   * already returned to this client.
+   */
   | { readonly kind: 'get'; readonly quorum: boolean }
   /** `isPut` marks a v3 Put, which preserves the createdIndex of an existing key. */
   | { readonly kind: 'set'; readonly value: string; readonly isPut?: true }
@@ -34,7 +37,10 @@ export type Precondition = { readonly value?: string; readonly modifiedIndex?: n
 
 /** The outcome of a request, as far as the client knows. */
 export type Outcome =
-  /** `node` is undefined after a delete. `previous` is set if the response included it. */
+  /**
+   * The request succeeded. `node` is the resulting version, or undefined after a delete. `previous`
+   * is the version before it, if the response included that.
+   */
   | {
       readonly kind: 'ok';
       readonly node: Version | undefined;
@@ -43,8 +49,8 @@ export type Outcome =
       readonly index?: number;
     }
   /**
-   * The store evaluated the request and rejected it without a change. Like a read, the response
-   * reveals the state.
+   * The store evaluated the request and rejected it, changing nothing. Like a read, the response
+   * reveals something about the key's state.
    */
   | {
       readonly kind: 'refused';
@@ -57,7 +63,10 @@ export type Outcome =
    * reveals nothing about the state.
    */
   | { readonly kind: 'not-taken' }
-  /** After a timeout or a lost connection, the request may have taken effect, may still do so, or may never. */
+  /**
+   * The outcome is unknown, after a timeout or a lost connection. The request may have taken
+   * effect, may take effect later, or may never take effect.
+   */
   | { readonly kind: 'unknown' };
 
 /**
@@ -67,7 +76,7 @@ export type Outcome =
  */
 export type Operation = {
   readonly client: number;
-  /** The member that received the request. For display only. */
+  /** The member that received the request. Non-quorum reads are checked per client and member. */
   readonly node?: string;
   readonly key: string;
   readonly action: Action;
@@ -88,8 +97,9 @@ export type Mark = {
 };
 
 /**
- * One client's entry in the queue of a v3 lock: its own key, attached to a lease. The oldest key
- * holds the lock, and the client's guarded writes only succeed while that key exists.
+ * One client's attempt to take a v3 lock. The client joins the lock's queue by creating a key that
+ * is attached to a lease, and the oldest key holds the lock. A guarded write is one that only
+ * succeeds while the client's key exists.
  */
 export type LockHold = {
   readonly client: number;
@@ -101,15 +111,18 @@ export type LockHold = {
   readonly ttl: number;
   /** The revision at which the client saw that its key was the oldest. Undefined if it never acquired the lock. */
   readonly heldFrom?: number;
-  /** The revision of the last guarded write that was accepted. */
+  /** The revision of the client's last successful write under the lock. */
   readonly lastWrite?: number;
-  /** A revision at which the key no longer existed, whether it was released or not. */
+  /** A revision at which the client's key no longer existed, whether it was released or expired. */
   readonly goneFrom?: number;
   /** When the last successful lease renewal was sent. */
   readonly renewedAt: number;
-  /** When the last renewal attempt ended, successfully or not. */
+  /** When the client's last attempt to renew the lease ended, successfully or not. */
   readonly leftAt: number;
-  /** When the last request was sent whose response proves that the key still existed. */
+  /**
+   * The last time at which the key is known to have existed: the send time of the last request
+   * whose response showed it.
+   */
   readonly seenAt: number;
   /** When the client learned that the key was gone, if it had not released the key itself. */
   readonly goneAt?: number;
@@ -138,13 +151,16 @@ export type Watcher = {
    */
   readonly until?: number;
   /**
-   * Each time the watcher was told that its index had been cleared from the event history (error
-   * 401). It had seen everything up to `after`, and resumed at `next`. A v3 watcher then reads the
-   * missing revision, and `isKept` is true if that still exists.
+   * One entry for each time that the watcher's index had been cleared from the store's event
+   * history (error 401).
    */
   readonly cleared?: readonly IndexCleared[];
 };
 
+/**
+ * A gap in a watch. The watcher had seen every change up to `after`, and resumed at `next`. A v3
+ * watcher also tries to read the missing revision, and sets `isKept` if the store still has it.
+ */
 export type IndexCleared = {
   readonly after: number;
   readonly next: number;
@@ -154,8 +170,8 @@ export type IndexCleared = {
 export type History = {
   readonly operations: readonly Operation[];
   readonly marks: readonly Mark[];
-  /** From clients that took locks. */
+  /** Present if the clients took locks. */
   readonly holds?: readonly LockHold[];
-  /** Watches of the v3 API. */
+  /** Present if the clients used v3 watches. */
   readonly watchers?: readonly Watcher[];
 };

@@ -1,12 +1,12 @@
-// Analyzes acknowledged writes: which ones the final state contradicts, how long no write
-// succeeded, and which changes watchers must have seen.
+// Analyzes the acknowledged writes in a history. Finds lost writes, periods in which no write
+// succeeded, and the changes that watchers must have seen.
 import type { Change, History, Mark, Operation, Version } from './history.js';
 import { writtenIndex } from './describe.js';
 
 /**
- * Returns the acknowledged writes that are missing from `final`, the state after the run. A write
- * is lost if the key's final version is older, or if the key is absent although no delete can have
- * removed it. A key that is not in `final` counts as absent.
+ * Returns the acknowledged writes that were lost, according to `final`, the state after the run. A
+ * write is lost if the key's final version is older than the write, or if the key is missing from
+ * `final` although no delete can have removed it.
  */
 export function lostWrites(
   history: History,
@@ -53,8 +53,8 @@ export function writeGaps(history: History, count = 10): readonly WriteGap[] {
     })
     .sort((a, b) => b.to - a.to);
   const gaps: { from: number; to: number }[] = [];
-  // Walk backward in time. `earliestInvocation` is the earliest invocation among the attempts that
-  // returned later.
+  // Walk backward in time. `earliestInvocation` is the earliest start of any attempt visited so
+  // far, so a gap excludes the idle time before clients resumed writing.
   let earliestInvocation = Infinity;
   let to: number | undefined = attempts[0]?.to;
   for (const attempt of attempts) {

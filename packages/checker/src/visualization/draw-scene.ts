@@ -1,6 +1,6 @@
-// Draws the scene as SVG. Color is never the only cue: the impossible operation has a cross, a
-// thick border and a label, unknown outcomes have a dashed, open-ended border, and faults are
-// labeled.
+// Draws the diagram of a violation as SVG. Color is never the only cue. The impossible operation
+// has a cross, a thick border and a label. Operations with an unknown outcome have a dashed,
+// open-ended border, and faults are labeled.
 import { describeOperation, describeVersion } from '../history/describe.js';
 import { escapeHtml } from './escape.js';
 import type { Band, Bar, Scene, Span } from './scene.js';
@@ -68,7 +68,7 @@ function drawSpan({ from, to, version }: Span, top: number, isLast: boolean): st
   );
 }
 
-/** Connects the linearization points in their order. */
+/** Draws a line through the operations' linearization points, in order. */
 function drawOrder(bars: readonly Bar[], y: (lane: number) => number): string {
   const points = bars
     .filter((bar) => bar.point !== undefined)

@@ -10,8 +10,8 @@ import { buildScene } from './scene.js';
 import { renderTimeline } from './timeline.js';
 
 /**
- * Returns the HTML page, in which `#first-error` is the impossible operation. `otherViolations` are
- * the reasons reported by the watch and lock checkers.
+ * Renders the verdict and the history as an HTML page. The anchor `#first-error` links to the
+ * impossible operation. `otherViolations` are the reasons reported by the watch and lock checkers.
  */
 export function renderHistory(
   verdict: Verdict,

@@ -1,6 +1,6 @@
-// Lays out the diagram of a violation: the operations around the impossible one, a lane per client,
-// and an x coordinate for every event. The time axis is stretched where operations are dense, so
-// that each bar fits its label. The order of events is preserved.
+// Lays out the diagram of a violation. It shows the operations around the impossible one as bars,
+// with one lane per client. The time axis is stretched where operations are dense, so that each bar
+// fits its label, but events keep their order.
 import type { History, Mark, Operation, Version } from '../history/history.js';
 import { formatLabel, versionAfter } from '../history/describe.js';
 import type { Violation } from '../checkers/check.js';
@@ -9,16 +9,19 @@ export type Bar = {
   readonly operation: Operation;
   readonly lane: number;
   readonly from: number;
-  /** The right edge of the diagram if the operation got no response. */
+  /** The x coordinate of the bar's end, which is the right edge of the diagram if the operation got no response. */
   readonly to: number;
   readonly label: string;
-  /** The x coordinate of the operation's linearization point in the longest valid order. */
+  /**
+   * The x coordinate at which the operation took effect (its linearization point). Undefined if it
+   * is not in the longest valid order.
+   */
   readonly point: number | undefined;
   /** 'blamed' operations are part of the contradiction, and the 'impossible' one cannot be linearized. */
   readonly role: 'impossible' | 'blamed' | 'other';
 };
 
-/** The key's version between two linearization points. */
+/** A section of the "key state" lane, which shows the key's version between two writes. */
 export type Span = {
   readonly from: number;
   readonly to: number;
@@ -39,11 +42,11 @@ export type Scene = {
   readonly bands: readonly Band[];
   readonly ticks: readonly { readonly x: number; readonly time: number }[];
   readonly width: number;
-  /** The number of operations in the longest order that precede those shown. */
+  /** The number of earlier operations in the longest valid order that are not shown. */
   readonly omittedCount: number;
 };
 
-/** The number of operations shown from the end of the longest order. */
+/** Only the last operations of the longest valid order are shown, up to this many. */
 const shownMax = 12;
 const characterWidth = 6.7;
 const leftMargin = 96;
@@ -107,6 +110,7 @@ type Layout = {
  * apart and each bar wide enough for its label.
  */
 function computeLayout(visible: readonly Operation[], order: readonly Operation[]): Layout {
+  // `rank` orders events at the same time: 0 is an invocation, 1 a linearization point and 2 a return.
   const events: { time: number; rank: number; operation: Operation }[] = [];
   for (const operation of visible) {
     events.push({ time: operation.invokedAt, rank: 0, operation });

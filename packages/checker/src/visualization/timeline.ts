@@ -1,6 +1,6 @@
 // Draws an overview of the whole run: faults and elections at the top, then a histogram of each
-// member's responses over time. Requests that failed with no effect or got no response are drawn
-// below the line.
+// member's responses over time. Requests that failed with no effect or got no response are drawn as
+// downward bars.
 import type { History, Mark, Operation } from '../history/history.js';
 import { escapeHtml } from './escape.js';
 
@@ -61,7 +61,10 @@ export function renderTimeline({ operations, marks }: History): string {
   ].join('\n');
 }
 
-/** Spans from the first invocation to the last return or the start of the last mark, whichever is later. */
+/**
+ * Returns the time range to draw. It runs from the first invocation to the last return, or to the
+ * start of the last cluster event if that is later.
+ */
 function findTimeExtent(
   operations: readonly Operation[],
   marks: readonly Mark[],

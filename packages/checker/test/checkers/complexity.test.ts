@@ -1,5 +1,5 @@
-// Tests that ten times the history takes about ten times the work. Work is measured in array
-// element reads instead of time.
+// Tests that the checkers scale: a history ten times as long must take about ten times the work.
+// Work is measured by counting array reads, not by timing.
 import { expect, it } from 'vitest';
 import { checkLocks, checkWatch, writeGaps } from '../../src/index.js';
 import type { Mark, Operation } from '../../src/index.js';

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { checkLocks } from '../../src/index.js';
 import type { LockHold, Mark } from '../../src/index.js';
 
-/** A hold whose lease was renewed for ten seconds and then released. Times are in milliseconds. */
+/** Creates a lock hold whose lease was kept alive for ten seconds and then released. Times are in milliseconds. */
 function hold(overrides: Partial<LockHold>): LockHold {
   return {
     client: 1,

@@ -1,5 +1,5 @@
-// Plants the anomalies of a broken store into long, otherwise valid histories. The checker must
-// find each anomaly and explain it with a few operations, and must never reject an unmodified
+// Injects the anomalies of a broken store into long, otherwise valid histories. The checker must
+// find each anomaly and explain it with only a few operations. It must never reject an unmodified
 // history.
 import { randomPrng, seededPrng, type Prng } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
@@ -71,7 +71,10 @@ function plantStaleRead(operations: readonly Operation[], random: Prng): readonl
   return replaceReadResult(operations, read, oldWrite.outcome.node);
 }
 
-/** Loses an acknowledged write: the next write reports the value from before it as its previous value. */
+/**
+ * Simulates a lost write. The write that follows it reports a previous value as if the lost write
+ * had never happened.
+ */
 function plantLostWrite(operations: readonly Operation[], random: Prng): readonly Operation[] {
   const nextWrite = pickOperation(operations, random, ({ action, outcome }) => {
     return action.kind === 'set' && outcome.kind === 'ok' && outcome.previous !== undefined;

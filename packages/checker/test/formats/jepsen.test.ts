@@ -1,6 +1,7 @@
-// Tests the Jepsen format, and compares our verdicts with Porcupine's on the logs of an early etcd
-// (test_data/jepsen in its repository). Set CORRAL_JEPSEN to a directory with its etcd_NNN.log
-// files and its porcupine_test.go, which holds the verdicts.
+// Tests the Jepsen format, and compares our verdicts with those of the Porcupine checker on its
+// logs of an early etcd (test_data/jepsen in its repository). To run the comparison, set
+// CORRAL_JEPSEN to a directory with the etcd_NNN.log files and porcupine_test.go, which holds the
+// expected verdicts.
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';

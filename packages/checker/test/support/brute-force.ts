@@ -1,6 +1,6 @@
-// A brute-force implementation of the definition of linearizability. It tries every order of the
-// operations, every subset of those with an unknown outcome, and every index that a write may have
-// had. It is slow, and independent of src/.
+// A brute-force linearizability check that follows the definition literally. It tries every order
+// of the operations, every subset of those with an unknown outcome, and every index that a write
+// may have had. It is slow, and shares no logic with the real checker.
 import type { Operation, Version } from '../../src/history/history.js';
 
 type State = {
@@ -11,7 +11,7 @@ type State = {
   readonly floor: number;
 };
 
-/** Whether some order of `operations`, which are all on one key, explains every response. */
+/** Whether some order of `operations`, which are all on one key, is consistent with every response. */
 export function isLinearizable(operations: readonly Operation[]): boolean {
   const relevant = operations.filter(
     ({ outcome, action }) =>
@@ -62,7 +62,10 @@ function returnTime({ outcome, returnedAt }: Operation): number {
   return outcome.kind === 'unknown' ? Infinity : returnedAt!;
 }
 
-/** Returns every state that the store can be in after giving `operation` its recorded response. */
+/**
+ * Returns every state that can result from applying `operation` to `state`, given its recorded
+ * response. The list is empty if that response is impossible.
+ */
 function statesAfter(operation: Operation, knownIndexes: readonly number[], state: State): State[] {
   const { action, outcome } = operation;
   const { node } = state;
@@ -128,7 +131,10 @@ function raiseFloor(index: number | undefined, state: State): State {
   return { ...state, floor: Math.max(state.floor, index ?? 0) };
 }
 
-/** An index of 0 means that the response did not include it, and matches any index. */
+/**
+ * Whether the version in a response matches the actual one. An index of 0 was not reported, and
+ * matches any index.
+ */
 function matchesVersion(reported: Version | undefined, node: Version | undefined): boolean {
   if (reported === undefined || node === undefined) return reported === node;
   const matchesIndex = (reportedIndex: number, actualIndex: number): boolean =>

@@ -1,6 +1,5 @@
-// Generates histories that are linearizable by construction. Clients send overlapping requests, and
-// each takes effect at a random time between its invocation and its response, in a sequential
-// store.
+// Generates histories that are linearizable by construction. Clients send overlapping requests.
+// Each is applied to a sequential store at a random time between its invocation and its response.
 import type { Prng } from '@corral/kit';
 import type { Action, History, Operation, Version } from '../../src/history/history.js';
 import { Register } from './register.js';
@@ -83,6 +82,7 @@ class HistoryGenerator {
       });
       return;
     }
+    // A request without a response is never applied (0), applied on time (1), or applied late (2).
     const fate = this.#random.below(3);
     if (fate === 0) this.#recordUnknown(request);
     else

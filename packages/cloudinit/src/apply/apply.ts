@@ -16,14 +16,20 @@ export type ApplyReport = {
   readonly problems: readonly string[];
 };
 
-/** Rejects with a CloudinitError (E_APPLY) that names the failed step, unless `onFailure` is set. */
+/**
+ * Executes the steps on the target, in order. If a step fails and `onFailure` is not set, rejects
+ * with a CloudinitError (E_APPLY) that names the step.
+ */
 export async function applyPlan(
   steps: readonly Step[],
   target: Target,
   options: {
     readonly logger?: Logger;
     readonly signal?: AbortSignal;
-    /** `onLine` and `onProblem` report progress as it happens, because starting a unit can take a long time. */
+    /**
+     * Called for each log line as it is produced, since starting a unit can take a long time.
+     * `onProblem` does the same for problems.
+     */
     readonly onLine?: (line: string) => void;
     readonly onProblem?: (problem: string) => void;
     /** Called for each failed step. If set, the remaining steps still run. */
@@ -43,8 +49,8 @@ export async function applyPlan(
     const countsBefore = { lines: lines.length, problems: problems.length };
     try {
       if (step.kind === 'unit-command') {
-        // Logged before the command, which may take a long time. The stray quote at the end matches
-        // the original.
+        // Log before running the command, which may take a long time. The original coreos-cloudinit
+        // also prints the stray quote at the end.
         options.onLine?.(`Calling unit command "${step.command}" on "${step.unit}"'`);
       }
       await applyStep(step, { target, lines, problems, fetchKeys: options.fetchKeys });
@@ -209,8 +215,8 @@ async function writeUpdateConf(
     (await readNormalizedText(path, target)) ??
     (await readNormalizedText('/usr/share/coreos/update.conf', target));
   const pendingValues = new Map(values);
-  // The original fails if there is no update.conf to start from. An empty root has none, so start
-  // from an empty file.
+  // The original coreos-cloudinit fails if neither update.conf exists. That is normal in a new root
+  // directory, so start from an empty file instead.
   const updatedLines = splitLines(baseText ?? '').map((line) => {
     for (const [name, value] of pendingValues) {
       if (!line.startsWith(name)) continue;

@@ -1,7 +1,7 @@
 // The target that applies a plan to the real machine, through its files, its user management tools
-// and systemd. Where the original uses D-Bus, this runs systemctl(1), which sends the same requests
-// to systemd. Each operation runs one program and waits for it, since a node applies its config on
-// every boot.
+// and systemd. The original talks to systemd over D-Bus, while this sends the same requests with
+// systemctl(1). A node applies its config on every boot, so each operation only runs one program
+// and waits for it.
 import { existsSync, lstatSync, readdirSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
@@ -24,7 +24,7 @@ export type MachineTargetOptions = {
 
 const scriptDescription = 'Unit generated and executed by coreos-cloudinit on behalf of user';
 
-/** Throws a CloudinitError (E_APPLY) if `sshKeyName` is invalid. */
+/** Creates a target for the real machine. Throws a CloudinitError (E_APPLY) if `sshKeyName` is invalid. */
 export function machineTarget(options: MachineTargetOptions): Target {
   const { run = runProgram, root = '/', hostname: currentHostname = hostname } = options;
   const { sshKeyName } = options;
@@ -36,8 +36,8 @@ export function machineTarget(options: MachineTargetOptions): Target {
   return {
     ...fileTarget,
     async setHostname(name) {
-      // In a container, the engine has already set the hostname, and setting it through systemd is
-      // not permitted.
+      // Skip the command if the hostname is already right. This is the case in a container, where
+      // the engine sets the hostname and changing it is not permitted.
       if (currentHostname() !== name) {
         const { code, output } = await run('hostname', ['--', name]);
         if (code !== 0) throw commandError(`setting the host name to ${name}`, output);
@@ -70,7 +70,10 @@ export function machineTarget(options: MachineTargetOptions): Target {
   };
 }
 
-/** Runs useradd(8), or chpasswd(8) if the user exists. The arguments are in the same order as in the original. */
+/**
+ * Creates the user with useradd(8), or sets an existing user's password with chpasswd(8). The
+ * arguments are in the same order as in the original coreos-cloudinit.
+ */
 async function ensureUser(user: UserConfig, run: ProgramRunner): Promise<'created' | 'exists'> {
   validateUserFields(user);
   const exists = (await run('id', ['-u', '--', user.name])).code === 0;
@@ -113,10 +116,9 @@ const unitDirs = [
 const managerSocket = 'run/systemd/private';
 
 /**
- * Whether systemd has already loaded the current unit files. It reads them at startup and on
- * daemon-reload, which takes about as long as running a small program. Returns false if a unit file
- * has changed since systemd started, or if systemd is not running. (systemd.unit(5), Unit File Load
- * Path)
+ * Whether systemd is running and no unit file has changed since it started. If so, daemon-reload
+ * can be skipped, which saves about the time of running a small program. (systemd.unit(5), Unit
+ * File Load Path)
  */
 function areUnitsLoaded(root: string): boolean {
   const startTime = readChangeTime(join(root, managerSocket));

@@ -18,14 +18,14 @@ import type { Addresses } from '../read/substitute.js';
 import { environmentVariables } from '../read/substitute.js';
 
 export type Step = Action & {
-  /** The config line that causes this step. Absent for steps that every machine gets. */
+  /** The config line that causes this step. Absent if no line does, as for steps that run on every machine. */
   readonly line?: number;
 };
 
 type Action =
-  /** Only logs a line that explains why something is skipped. */
+  /** Changes nothing, and logs a line that explains why something is skipped. */
   | { readonly kind: 'note'; readonly text: string }
-  /** Only reports a problem: a part of the config that is not applied. */
+  /** Changes nothing, and reports a part of the config that cannot be applied. */
   | { readonly kind: 'problem'; readonly text: string }
   | { readonly kind: 'hostname'; readonly name: string }
   | { readonly kind: 'user'; readonly user: UserConfig }
@@ -55,20 +55,23 @@ const restartNetworkd: Step = {
   command: 'restart',
 };
 const noNetwork: NetworkFiles = { files: [], interfaces: [], modules: [], problems: [] };
-/** Matches systemd-networkd units, which are never started. */
+/** Matches the names of systemd-networkd's configuration files. Unlike other units, they are never started. */
 const networkUnitPattern = /\.(network|netdev|link)$/;
 
 export type PlanOptions = {
   /**
-   * Called for each item that cannot be planned, while the other items are still planned. If
-   * omitted, the first such item throws.
+   * Called for each config item that cannot be planned, after which planning continues. If omitted,
+   * the first error is thrown.
    */
   readonly onFailure?: ((failure: CloudinitError) => void) | undefined;
   /** The network configuration from the cloud provider. */
   readonly network?: NetworkFiles | undefined;
 };
 
-/** Throws a CloudinitError (E_APPLY) for an item that cannot be planned, unless `onFailure` is set. */
+/**
+ * Returns the steps that apply the config, in order. Throws a CloudinitError (E_APPLY) for an item
+ * that cannot be planned, unless `onFailure` is set.
+ */
 export function planCloudConfig(
   config: CloudConfig,
   addresses: Addresses,
@@ -106,8 +109,8 @@ export function planCloudConfig(
 }
 
 /**
- * Tags the steps with the config line that causes them. A line of 0 or undefined means that there
- * is no such line.
+ * Tags the steps with the config line that causes them. If `line` is 0 or undefined, the steps are
+ * left untagged.
  */
 function withLine(line: number | undefined, steps: readonly Step[]): Step[] {
   return steps.map((step) => (line === undefined || line === 0 ? step : { line, ...step }));
@@ -156,7 +159,10 @@ function planFile(file: FileConfig, decode: ReturnType<typeof createContentDecod
   return { kind: 'file', path, bytes: decoded.bytes, mode, owner: file.owner };
 }
 
-/** Returns a planner for each file that is generated from a config section, so that each can fail independently. */
+/**
+ * Returns one planning function for each file that is generated from a config section, such as
+ * /etc/oem-release. They are separate so that an invalid section does not affect the others.
+ */
 function generatedFilePlanners(config: CloudConfig): (() => Step[])[] {
   const { oem, update, flannel, manageEtcHosts, lines } = config;
   const withLineOfKey = (key: string, steps: readonly Step[]): Step[] =>
@@ -244,7 +250,10 @@ function planUnitCommand(unit: UnitConfig): Step[] {
   return [{ kind: 'unit-command', unit: name, command }];
 }
 
-/** A name with a slash could escape the unit directory, where masking would delete whatever is at that path. */
+/**
+ * Rejects unit and drop-in names that contain a slash. Such a name could point outside the unit
+ * directory, and masking the unit would delete the file there.
+ */
 function validateUnitNames(unit: UnitConfig): void {
   const location = `line ${unit.line}: unit "${unit.name}"`;
   if (!isFileName(unit.name)) {
@@ -257,8 +266,9 @@ function validateUnitNames(unit: UnitConfig): void {
 }
 
 /**
- * Returns the user's units, then the implicit ones, then those that the `update` section requires.
- * Units with the same name are not merged.
+ * Returns all units to install, in order: the config's own units, those that carry the etcd, fleet
+ * and locksmith settings, and those that the `update` section requires. Units with the same name
+ * are not merged.
  */
 function collectUnits(config: CloudConfig): UnitConfig[] {
   const sectionLine = (section: string): number => config.lines.get(`coreos.${section}`) ?? 0;
@@ -298,8 +308,8 @@ function collectUnits(config: CloudConfig): UnitConfig[] {
 }
 
 /**
- * Corral has no etcd 0.4, so a config that uses the stock etcd.service gets etcd2.service, with the
- * translated settings.
+ * Replaces the stock etcd.service with etcd2.service, because Corral has no etcd 0.4. The etcd 0.4
+ * settings have already been translated for etcd2.
  */
 function redirectToEtcd2(unit: UnitConfig): UnitConfig {
   const wantsStockUnit = !unit.mask && unit.command !== 'stop' && unit.content === '';
@@ -332,9 +342,8 @@ function applyError(message: string): CloudinitError {
 }
 
 /**
- * Steps that prepare the machine for the provider's network configuration. They run first, and the
- * network units are then installed like the config's own units. (coreos-cloudinit 1.9.3,
- * system/networkd.go)
+ * Steps that prepare the machine for the cloud provider's network configuration. They run before
+ * its network units are installed. (coreos-cloudinit 1.9.3, system/networkd.go)
  */
 type NetworkStep =
   /** An existing interface must be taken down, because it keeps its old settings while it is up. */

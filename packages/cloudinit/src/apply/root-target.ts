@@ -33,7 +33,10 @@ export type RootTargetOptions = {
   readonly sshKeyName?: string;
 };
 
-/** Throws a CloudinitError (E_APPLY) if `root` cannot be used or `sshKeyName` is invalid. */
+/**
+ * Creates a target that treats a directory as the root file system. Throws a CloudinitError
+ * (E_APPLY) if `root` cannot be used or `sshKeyName` is invalid.
+ */
 export function rootTarget(options: RootTargetOptions): Target {
   const { units, sshKeyName = 'coreos-cloudinit' } = options;
   validateKeySetName(sshKeyName);
@@ -177,8 +180,8 @@ class DirectoryFiles implements RootFiles {
   }
 
   /**
-   * A bind-mounted file, such as a container's /etc/hosts, cannot be replaced by a rename, so it is
-   * overwritten in place.
+   * Renames the temporary file onto `target`. That fails for a bind-mounted file, such as a
+   * container's /etc/hosts, which is overwritten in place instead.
    */
   #replaceFile(target: string, tempPath: string, mode: number): void {
     try {
@@ -191,7 +194,10 @@ class DirectoryFiles implements RootFiles {
     }
   }
 
-  /** Resolves owner names with the passwd and group files under the root. */
+  /**
+   * Sets the file's owner, looking names up in the passwd and group files under the root. Returns a
+   * problem message on failure.
+   */
   #changeOwner(path: string, owner: string): string | undefined {
     const ids = ownerIds(this, owner);
     if (ids === undefined) {

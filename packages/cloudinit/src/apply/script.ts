@@ -6,8 +6,8 @@ import { randomPrng } from '@corral/kit';
 import type { Target } from './target.js';
 
 /**
- * The file name is a hash of the script, so running the same script again reuses its file. Each run
- * gets a new unit.
+ * Stores the script in the workspace and starts it as a new transient unit. The file name is a hash
+ * of the script, so running the same script again reuses its file.
  */
 export async function runScript(
   text: string,

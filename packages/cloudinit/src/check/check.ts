@@ -1,5 +1,5 @@
-// Checks user-data by the standards of `corral up`, combining the original validator's findings
-// with Corral's advice.
+// Checks whether `corral up` accepts user-data. The result combines the findings of the original
+// coreos-cloudinit validator with Corral's additional advice.
 import { parseUserData } from './parse.js';
 import type { ParseOptions, UserData } from './parse.js';
 import { splitLinesCached } from '../read/text-lines.js';
@@ -16,8 +16,8 @@ export type Check = {
 };
 
 /**
- * Maps a rule to the rules that describe the same problem better. Its finding is dropped if one of
- * them has a finding at the same position.
+ * For each rule, the other rules that describe the same problem better. If one of those has a
+ * finding at the same position, the rule's own finding is dropped.
  */
 const supersededBy: Partial<Record<RuleId, readonly RuleId[]>> = {
   'misplaced-key': ['unknown-key'],
@@ -77,8 +77,8 @@ function rejectUnsupportedKind({ kind }: UserData): readonly Finding[] {
 }
 
 function deduplicate(findings: readonly Finding[]): Finding[] {
-  // 'unfilled-discovery' ignores the column, because it points at the URL, while the finding that
-  // it supersedes points at the key.
+  // Findings of 'unfilled-discovery' are matched by line only. They point at the URL, whereas the
+  // finding that they supersede points at the key before it.
   const toLocationKey = ({ line, column }: Finding, rule: RuleId): string =>
     `${line}:${rule === 'unfilled-discovery' ? '' : column} ${rule}`;
   const locationKeys = new Set(findings.map((finding) => toLocationKey(finding, finding.rule)));

@@ -24,7 +24,7 @@ export type UserData =
       /** Additional warnings that the original does not report. They never make a config invalid. */
       readonly advice: readonly Finding[];
     }
-  /** These kinds are recognized, but not parsed any further. */
+  /** Scripts, Ignition configs and empty input are recognized, but not parsed any further. */
   | { readonly kind: 'script'; readonly findings: readonly Finding[] }
   | { readonly kind: 'ignition'; readonly findings: readonly Finding[] }
   | { readonly kind: 'empty'; readonly findings: readonly Finding[] }
@@ -33,16 +33,19 @@ export type UserData =
 export type ParseOptions = {
   /** The coreos-cloudinit release whose validation rules apply. */
   readonly rules?: Release;
-  /** The notes returned by `readUserData`. */
+  /**
+   * Warnings about the file's encoding or wrapping, as returned by `readUserData`. They are added
+   * to the advice.
+   */
   readonly notes?: readonly Note[];
-  /** Set to false if the hints of findings are not needed. Many are then omitted, which saves time. */
+  /** Set to false to save time if nobody reads the findings' hints. Many hints are then omitted. */
   readonly withHints?: boolean;
 };
 
 /**
  * Parses user-data and reports everything that is wrong with it. Never throws. The first line
- * determines the kind. Callers substitute addresses first (substitute.ts). (coreos-cloudinit 1.9.3,
- * initialize/user_data.go)
+ * determines the kind of user-data. Replace variables such as $private_ipv4 with `substitute`
+ * before calling this. (coreos-cloudinit 1.9.3, initialize/user_data.go)
  */
 export function parseUserData(
   input: string,
@@ -71,15 +74,15 @@ export function parseUserData(
   let advice: readonly Finding[] | undefined;
   return {
     kind: 'cloud-config',
-    /** Decoded lazily, because the original's report does not need the config. */
+    /** Decoded lazily, because a report in the original coreos-cloudinit's format does not need the config. */
     get config() {
       config ??= decodeConfig(tree.root);
       return config;
     },
     findings: validateTree(tree.root, text, { release: rules, withHints }),
     /**
-     * Computed lazily, because advice is a third of the work, and neither the original's report nor
-     * a boot needs it.
+     * Computed lazily, because it is a third of the checking work. Booting a node does not need it,
+     * and neither does a report in the original coreos-cloudinit's format.
      */
     get advice() {
       advice ??= [

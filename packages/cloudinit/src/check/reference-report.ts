@@ -14,7 +14,8 @@ export type ReferenceEntry = {
 export function referenceEntries(data: UserData): readonly ReferenceEntry[] {
   const entries = data.findings.map(toReferenceEntry);
   if (data.kind !== 'error' || !data.isYaml) return entries;
-  // After a YAML error, the original validates an empty document, which produces this extra warning.
+  // After a YAML error, the original coreos-cloudinit goes on to validate an empty document, which
+  // produces this extra warning.
   return [{ kind: 'warning', line: 0, message: 'incorrect type for "" (want struct)' }, ...entries];
 }
 

@@ -58,7 +58,10 @@ const levelBySeverity: Readonly<Record<Severity, Level>> = {
 };
 const ruleIds: readonly string[] = Object.keys(rules);
 
-/** `version` is the version of the reporting tool. File names should be relative to the repository root. */
+/**
+ * Builds the SARIF report. `version` is the version of the reporting tool. File names should be
+ * relative to the repository root.
+ */
 export function sarifReport(files: readonly CheckedFile[], version: string): SarifReport {
   const driver = {
     name: 'corral',

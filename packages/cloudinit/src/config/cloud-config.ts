@@ -22,7 +22,7 @@ export type UserConfig = {
   readonly noLogInit: boolean;
   readonly shell: string;
   readonly sshAuthorizedKeys: readonly string[];
-  /** Listed in the order in which they are fetched. */
+  /** Where to fetch additional SSH keys from, in order. */
   readonly keySources: readonly KeySource[];
   readonly line: number;
 };
@@ -51,7 +51,10 @@ export type UnitConfig = {
   readonly command: string;
   readonly mask: boolean;
   readonly dropIns: readonly DropInConfig[];
-  /** The line of the unit in the config, or of the section that implies the unit. 0 if there is neither. */
+  /**
+   * The config line that defines the unit. For an implicit unit such as etcd2.service, the line of
+   * the section that configures it. 0 if there is none.
+   */
   readonly line: number;
 };
 
@@ -62,7 +65,7 @@ export type CloudConfig = {
   readonly writeFiles: readonly FileConfig[];
   readonly manageEtcHosts: string;
   readonly etcd: readonly Assignment[];
-  /** If the config has no etcd2 section, these are the etcd 0.4 settings translated for etcd2. */
+  /** The settings for etcd2. If the config has no etcd2 section, they are translated from its etcd 0.4 section. */
   readonly etcd2: readonly Assignment[];
   /** True if `etcd2` was translated from an etcd 0.4 section. */
   readonly isForOldEtcd: boolean;
@@ -74,6 +77,9 @@ export type CloudConfig = {
   readonly oem: ReadonlyMap<string, string>;
   readonly update: ReadonlyMap<string, string>;
   readonly units: readonly UnitConfig[];
-  /** The line of each top-level key and each key under `coreos`, by names such as `hostname` and `coreos.etcd2`. */
+  /**
+   * The line number of each top-level key and of each key under `coreos`. Indexed by path, such as
+   * `hostname` or `coreos.etcd2`.
+   */
   readonly lines: ReadonlyMap<string, number>;
 };

@@ -1,5 +1,5 @@
-// Decodes a YAML tree into a typed config. As in the original, a value of the wrong type is
-// dropped. The validator reports it.
+// Decodes a YAML tree into a typed config. As in the original coreos-cloudinit, a value of the
+// wrong type is dropped here, and the validator reports it.
 import { getValue } from '../read/tree.js';
 import type { TreeNode } from '../read/tree-node.js';
 import type { Assignment, CloudConfig, UserConfig } from './cloud-config.js';
@@ -102,7 +102,10 @@ function decodeUser(item: TreeNode): UserConfig {
   };
 }
 
-/** Returns the options that are set, in table order. Go zero values (0, false, "") count as unset. */
+/**
+ * Converts a section's options to environment variable assignments, in the order of `options`. An
+ * option set to 0, false or "" counts as unset, as in Go.
+ */
 function decodeAssignments(node: TreeNode | undefined, options: readonly Option[]): Assignment[] {
   const assignments: Assignment[] = [];
   for (const { key, type, variable } of options) {

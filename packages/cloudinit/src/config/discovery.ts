@@ -26,7 +26,7 @@ const publicServicePattern = /^https?:\/\/discovery\.etcd\.io(?:\/|$)/;
 const dummyTokenPattern =
   /^(?:[A-Z_-]*(?:TOKEN|URL|HERE)[A-Z_-]*|(?:your|the|insert|put|replace|change)[-_].*|token|x{3,})$/;
 
-/** Reads the etcd2 section, or the etcd 0.4 section if there is no etcd2 section. */
+/** Determines how etcd2 finds its cluster from the etcd2 section, or from the etcd 0.4 section if there is none. */
 export function readDiscovery(coreos: TreeNode | undefined): Discovery {
   const name = ['etcd2', 'etcd'].find((sectionName) => {
     const section = getValue(coreos, sectionName);
@@ -51,7 +51,8 @@ export function readDiscovery(coreos: TreeNode | undefined): Discovery {
 
 /** Describes what is wrong with a discovery URL. Returns undefined if it is usable. */
 function findDiscoveryUrlProblem(value: string): string | undefined {
-  // Address variables are substituted before etcd2 sees the URL.
+  // Variables such as $private_ipv4 are replaced before etcd2 sees the URL, so check it with a
+  // sample address.
   const url = value.replace(/\$(?:public|private)_ipv[46]/g, '10.0.0.1');
   const placeholder =
     findPlaceholder(url) ??

@@ -1,6 +1,5 @@
-// Translates etcd 0.4 settings for etcd2, the only version that Corral runs. etcd2 itself accepts
-// the old address flags, but here they are converted to the settings that an etcd2 section would
-// have.
+// Translates etcd 0.4 settings for etcd2, the only version that Corral runs. Although etcd2 still
+// accepts the old address flags, they are converted to the equivalent etcd2 settings too.
 import { etcd2Options } from './options.js';
 import type { Assignment } from './cloud-config.js';
 
@@ -11,7 +10,10 @@ const renamedVariables: Readonly<Record<string, string>> = {
   ETCD_VERBOSE: 'ETCD_DEBUG',
 };
 
-/** Omits settings that etcd2 has no option for, such as `peers` and the old cluster size and delay settings. */
+/**
+ * Translates etcd 0.4 settings to etcd2 settings. Drops those that etcd2 has no option for, such as
+ * `peers` and the old cluster size and delay settings.
+ */
 export function etcd2FromEtcd(etcd: readonly Assignment[]): readonly Assignment[] {
   const oldSettings = new Map(etcd.map(({ variable, value }) => [variable, value]));
   const newSettings = new Map([

@@ -6,7 +6,7 @@
 export type OptionType = 'string' | 'bool' | 'int' | 'float';
 
 export type Option = {
-  /** Spelled with underscores. A config may use hyphens instead. */
+  /** The YAML key, spelled with underscores. A config may use hyphens instead. */
   readonly key: string;
   readonly type: OptionType;
   readonly variable: string;

@@ -10,13 +10,19 @@ const placeholderPattern = anyOf([
   /%[A-Z][A-Z_]{2,}%|@@?[A-Za-z_]+@@?|__[A-Za-z]\w*?__/, // Windows, autoconf
   maskedAddressPattern,
 ]);
-/** A stricter pattern for units, which must not match shell syntax, Docker format strings or systemd specifiers. */
+/**
+ * A stricter placeholder pattern for the content of systemd units. It must not match shell syntax,
+ * Docker format strings or systemd specifiers.
+ */
 const unitPlaceholderPattern = anyOf([
   /<%[^%<>]*%>|<(?:[A-Z][A-Z0-9_-]+|(?:your|my|insert)[-_ ]\w+|token)>/,
   /\{\{\s*[A-Za-z_][\w |-]*\}\}|\{%[^%{}]*%\}|@@[A-Za-z_]+@@/,
   maskedAddressPattern,
 ]);
-/** Matches any variable except the address variables, which are the only ones that are substituted. */
+/**
+ * Matches any variable except $public_ipv4, $private_ipv4 and their IPv6 versions. Only those four
+ * are substituted.
+ */
 const unknownVariablePattern = /\$(?!(?:public|private)_ipv[46])(?:\{\w+\}|[A-Za-z_]\w*)/;
 
 /** Returns the first placeholder in `value`, if any. */

@@ -61,7 +61,8 @@ export type Release = '1.9.3' | '1.14';
 export const strategyPattern = /^(best-effort|etcd-lock|reboot|off)$/;
 const windowStartPattern =
   /^((sun|mon|tue|wed|thu|fri|sat) )?0*([0-9]|1[0-9]|2[0-3]):0*([0-9]|[1-5][0-9])$/i;
-// The original's ^[-+]?([0-9]*(\.[0-9]*)?[a-z]+)+$ without its exponential backtracking.
+// Equivalent to coreos-cloudinit's ^[-+]?([0-9]*(\.[0-9]*)?[a-z]+)+$, but without the exponential
+// backtracking.
 const windowLengthPattern = /^[-+]?(?!$)(?:[0-9]+(?:\.[0-9]*)?(?=[a-z])|\.[0-9]*(?=[a-z])|[a-z])+$/;
 const etcd2OptionDeprecation = 'etcd2 options no longer work for etcd';
 const movedToEtcd2 = (
@@ -108,7 +109,10 @@ const unitSchema = mapSchema({
   drop_ins: { kind: 'list', itemSchema: mapSchema({ name: stringSchema, content: stringSchema }) },
 });
 
-/** The final release (1.14) targets a CoreOS that no longer ships etcd2 and fleet. */
+/**
+ * The reboot strategies that the final coreos-cloudinit release (1.14) accepts. That release
+ * targets a CoreOS that no longer ships etcd2 and fleet.
+ */
 const finalStrategyPattern = /^(etcd-lock|reboot|off)$/;
 const finalReleaseDeprecations = Object.fromEntries(
   ['etcd', 'etcd2', 'fleet'].map((name) => [
@@ -184,7 +188,7 @@ export function isRelease(name: string): name is Release {
   return releases.includes(name);
 }
 
-/** Returns the Go type name that the original prints for an expected type. */
+/** Returns the Go type name that the original coreos-cloudinit prints in its "incorrect type" message. */
 export function goTypeName(schema: Schema): string {
   switch (schema.kind) {
     case 'map':

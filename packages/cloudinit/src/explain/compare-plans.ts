@@ -20,7 +20,10 @@ export type PlanChange = {
   readonly lines?: readonly string[];
 };
 
-/** Returns an empty list if both plans produce the same node. Secrets are only shown if `secrets` is true. */
+/**
+ * Lists the differences between the nodes that two plans produce. Secret values are hidden unless
+ * `secrets` is true.
+ */
 export function comparePlans(
   before: readonly Step[],
   after: readonly Step[],
@@ -90,14 +93,17 @@ function diffContent(
   return diffLines(before, after, redacted);
 }
 
-/** Marks a last line that has no newline, so that it differs from the same line with one. */
+/**
+ * Splits a file into lines for diffing. A last line without a newline gets a marker, so that it
+ * differs from the same line with one.
+ */
 function toDiffLines(bytes: Buffer): readonly string[] {
   const lines = bytes.toString().split('\n');
   const last = lines.pop() ?? '';
   return last === '' ? lines : [...lines, `${last} (no newline at end of file)`];
 }
 
-/** Compares the order of only those items that both plans contain. */
+/** Whether the items that both plans have in common are in the same order. */
 function hasSameOrder(oldEffect: Effect | undefined, newEffect: Effect | undefined): boolean {
   const commonKeys = (effect: Effect | undefined, other: Effect | undefined): string =>
     [...(effect?.attributes.keys() ?? [])]

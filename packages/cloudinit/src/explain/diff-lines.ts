@@ -3,20 +3,23 @@
 type Edit = {
   readonly mark: ' ' | '-' | '+';
   /**
-   * `before` and `after` are 0-based line indexes in the two texts. In the text that lacks the
-   * line, the index is where it would be.
+   * The line's 0-based index in the old text (`before`) and in the new text (`after`). If one text
+   * lacks the line, its index is where the line would be.
    */
   readonly before: number;
   readonly after: number;
 };
 
 const contextLines = 3;
-/** The size limit of the LCS table. Above it, the whole differing range is shown as replaced. */
+/**
+ * The maximum size of the longest-common-subsequence table. If a diff needs more, the whole
+ * differing range is shown as replaced.
+ */
 const cellsMax = 4_000_000;
 
 /**
- * Returns hunks with three lines of context, or nothing if the texts are equal. `display` holds the
- * printable version of each compared line, for example with secrets hidden.
+ * Returns the diff as hunks with three lines of context, or an empty list if the texts are equal.
+ * `display` holds the text to print for each line, for example with secrets hidden.
  */
 export function diffLines(
   before: readonly string[],

@@ -123,7 +123,7 @@ class EffectCollector {
     };
     const attributes = Object.entries(fields).filter(([, value]) => value !== '');
     this.#set('user', name, { ...password, ...Object.fromEntries(attributes) });
-    // The order of creation determines the UIDs.
+    // Users get their UIDs in order of creation, so the order matters.
     this.#recordOrder('new users', name);
   }
 

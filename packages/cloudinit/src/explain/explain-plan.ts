@@ -35,7 +35,7 @@ export type ExplainedStep = {
     /** A unit file. */
     | 'unit'
     | 'drop-in'
-    /** The drop-in generated from a section such as `etcd2`, which configures that service. */
+    /** The drop-in that passes the settings of a config section, such as `etcd2`, to its service. */
     | 'settings'
     | 'mask'
     | 'enable'
@@ -46,7 +46,7 @@ export type ExplainedStep = {
   readonly subject: string;
   /** A one-line, plain-text description of the step without a final period, such as "writes /etc/motd". */
   readonly words: string;
-  /** The line in the cloud-config. Null for steps that every node gets. */
+  /** The cloud-config line that causes the step. Null if no line does, as for steps that run on every node. */
   readonly line: number | null;
   readonly file?: ExplainedFile;
   readonly settings?: readonly Setting[];
@@ -55,7 +55,7 @@ export type ExplainedStep = {
 /** An explained step, with the file content that it writes, if any. */
 export type StepWithContent = { readonly step: ExplainedStep; readonly bytes: Buffer | undefined };
 
-/** Explains the steps in execution order. */
+/** Describes what the config does to a node, step by step in execution order. */
 export function explainPlan(config: CloudConfig, addresses: Addresses): readonly ExplainedStep[] {
   return explainPlanWithContent(config, addresses).map(({ step }) => step);
 }
@@ -86,7 +86,10 @@ export function explainPlanWithContent(
   return [...explained, ...explainImplicitEtcdStart(steps), ...problems];
 }
 
-/** A Corral node starts etcd2 if it is configured, even if no unit entry starts it. */
+/**
+ * Describes the implicit start of etcd2. A Corral node starts etcd2 if the config has settings for
+ * it, even if no unit entry asks for that.
+ */
 function explainImplicitEtcdStart(steps: readonly Step[]): readonly StepWithContent[] {
   const unit = 'etcd2.service';
   const isConfigured = steps.some(
@@ -106,7 +109,7 @@ function explainImplicitEtcdStart(steps: readonly Step[]): readonly StepWithCont
 
 type Explanation = Omit<ExplainedStep, 'line'> & { readonly line?: number | null };
 
-/** Returns undefined for steps that have no effect on a booting node. */
+/** Describes one step. Returns undefined if the step has no effect on a booting node. */
 function explainStep(step: Step, unitInfos: UnitInfos): Explanation | undefined {
   switch (step.kind) {
     case 'hostname':
@@ -144,7 +147,7 @@ function explainStep(step: Step, unitInfos: UnitInfos): Explanation | undefined 
     case 'note':
     case 'problem':
       return explainProblem(step.text);
-    // /run is empty at boot, so there is no mask to remove.
+    // An unmask step has no effect at boot, because it targets /run, which starts out empty.
     case 'unmask':
     case 'daemon-reload':
     // Only a provider's network configuration produces these steps.
@@ -188,8 +191,8 @@ function explainFile(step: Step & { readonly kind: 'file' }): Explanation {
 }
 
 /**
- * For each unit that the config writes files for: whether they include the unit file itself, and
- * whether any has an [Install] section.
+ * What the config writes for each unit, by unit name: whether it writes the unit file itself (not
+ * just drop-ins), and whether any of the files has an [Install] section.
  */
 type UnitInfos = ReadonlyMap<
   string,
@@ -210,8 +213,8 @@ function collectUnitInfos(steps: readonly Step[]): UnitInfos {
 }
 
 /**
- * Enabling a unit has no effect if it has no [Install] section. That is only known for units whose
- * file the config writes. (systemctl(1))
+ * Describes enabling a unit, which has no effect without an [Install] section. The section can only
+ * be checked if the config itself writes the unit file. (systemctl(1))
  */
 function describeEnable(unit: string, unitInfos: UnitInfos): string {
   const info = unitInfos.get(unit);
@@ -220,7 +223,10 @@ function describeEnable(unit: string, unitInfos: UnitInfos): string {
     : `enables ${unit}, so it starts at boot`;
 }
 
-/** A "line N: " prefix in the message becomes the step's `line`. */
+/**
+ * Converts an error message to a step. A "line N: " prefix is removed from the message and becomes
+ * the step's `line`.
+ */
 function explainProblem(message: string): ExplainedStep {
   const [, line, description = message] = /^line (\d+): ([^]*)$/.exec(message) ?? [];
   const lineNumber = line === undefined ? null : Number(line);

@@ -10,8 +10,8 @@ const passwordHashPattern = /\$(?:1|2[abxy]|5|6|7|y|gy|sha1)\$[./A-Za-z0-9$=,+-]
 const secretNamePattern =
   /pass(?:word|wd|phrase)?|secret|token|credentials?|(?:api|access|private)[-_]?key|auth/;
 /**
- * Matches assignments such as `DB_PASSWORD=a` and `"auth": "a"`. After a space instead of "=" or
- * ":", the value must have at least 12 characters.
+ * Matches assignments such as `DB_PASSWORD=a` and `"auth": "a"`. If only a space separates the name
+ * from the value, the value must have at least 12 characters.
  */
 const secretAssignmentPattern = new RegExp(
   `((?<![A-Za-z])(?:${secretNamePattern.source})["']?(?:\\s*[:=]\\s*|\\s+(?=["']?\\S{12})))` +

@@ -1,5 +1,5 @@
-// Recovers the settings of a cloud-config section from the drop-in generated for it, using the
-// section's key names.
+// Reads the settings of a cloud-config section, such as `etcd2`, back from the systemd drop-in that
+// was generated for it. Variable names are converted back to the section's keys.
 import { hideSecrets, isSecretName, redactedText } from './secrets.js';
 
 export type Setting = { readonly name: string; readonly value: string };

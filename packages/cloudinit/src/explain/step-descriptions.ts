@@ -25,7 +25,7 @@ export function describeCommand(command: string, unit: string): string {
   return commandDescriptions[command]?.(unit) ?? `${command} ${unit}`;
 }
 
-/** For a user that already exists, only the password is set. */
+/** Describes what happens to a user. If the user already exists on CoreOS, only the password is set. */
 export function describeUser(user: UserConfig): string {
   const { name, passwd, groups, primaryGroup, shell, homedir, system, noCreateHome } = user;
   if (isBuiltinUser(name)) {

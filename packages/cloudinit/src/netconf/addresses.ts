@@ -22,7 +22,8 @@ export function parseAddress(text: string): string | undefined {
 export function parseCidr(text: string): Cidr | undefined {
   const [, addressText = '', digits = ''] = /^([^/]*)\/(\d{1,3})$/.exec(text) ?? [];
   const address = parseAddress(addressText);
-  // Reject IPv4-mapped IPv6 addresses, whose prefix length counts IPv6 bits.
+  // Reject IPv4-mapped IPv6 addresses. They are parsed as IPv4, but their prefix length refers to
+  // the IPv6 form.
   if (address === undefined || isIPv4(address) !== isIPv4(addressText)) return undefined;
   const bitString = toBits(address);
   const prefixLength = Number(digits);
@@ -49,7 +50,7 @@ export function parseMac(text: string): string | undefined {
     /^[\da-f]{2}([:-])(?:[\da-f]{2}\1)+[\da-f]{2}$/i.test(text) ||
     /^[\da-f]{4}(?:\.[\da-f]{4})+$/i.test(text);
   const digits = text.replace(/[:.-]/g, '').toLowerCase();
-  // Ethernet, EUI-64 and InfiniBand.
+  // The lengths of Ethernet, EUI-64 and InfiniBand addresses, in hex digits.
   if (!isMac || ![12, 16, 40].includes(digits.length)) return undefined;
   return digits.match(/../g)?.join(':');
 }

@@ -49,7 +49,8 @@ function toInterface(
   const anchor = getOptionalObject(card, 'anchor_ipv4');
   if (anchor !== undefined) {
     addresses.push(parseIpv4Cidr(anchor, 'anchor IPv4'));
-    // The original writes the gateway "<nil>" for this route, which systemd-networkd ignores.
+    // The original coreos-cloudinit writes the gateway "<nil>" for this route. systemd-networkd
+    // ignores that value, so omit the gateway.
     if (hasRoutes) routes.push({ destination: defaultIpv4, gateway: undefined });
   }
   const macText = getString(card, 'mac');

@@ -14,8 +14,11 @@ export const converters = ['debian', 'digitalocean', 'packet', 'vmware'] as cons
 export type Converter = (typeof converters)[number];
 
 /**
- * `network` is the text of interfaces(5) for debian, the metadata service's document for digitalocean
- * and packet, and guestinfo's keys with their values for vmware. Throws CloudinitError E_NETCONF.
+ * Converts a provider's network configuration to systemd-networkd units. Throws a CloudinitError
+ * (E_NETCONF) if it is invalid. The format of `network` depends on the converter:
+ * - debian: the text of an interfaces(5) file
+ * - digitalocean and packet: the document from the metadata service
+ * - vmware: the guestinfo keys and their values
  */
 export function convertNetconf(converter: Converter, network: unknown): NetworkFiles {
   if (network === undefined) throw netconfError('the data source has no network configuration');

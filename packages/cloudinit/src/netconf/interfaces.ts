@@ -1,5 +1,5 @@
-// Renders network interfaces as systemd-networkd units, and lists the preparations that they need
-// to take effect.
+// Renders network interfaces as systemd-networkd units. Also lists the interfaces to take down and
+// the kernel modules to load before the units can take effect.
 import { CloudinitError } from '../read/errors.js';
 
 export type NetworkFile = { readonly name: string; readonly content: string };

@@ -12,13 +12,16 @@ export type Layer = {
 
 const levelsMax = 50;
 
-/** Returns the interfaces sorted by name. If two layers have the same name, the later one wins. */
+/**
+ * Converts layers to interfaces, sorted by name, and works out what is stacked on each. If two
+ * layers have the same name, the later one wins.
+ */
 export function stackInterfaces(declaredLayers: readonly Layer[]): Interface[] {
   const layers = new Map<string, Layer>();
   for (const layer of declaredLayers) {
     layers.set(layer.name, layer);
     for (const name of layer.lowerDevices) {
-      // Add a network card that has no stanza of its own.
+      // A lower device that is not declared itself is a plain network card without addresses.
       if (!layers.has(name))
         layers.set(name, { name, settings: { kind: 'none' }, lowerDevices: [] });
     }

@@ -20,7 +20,7 @@ export type ApplyJob = {
   readonly script: string | undefined;
 };
 
-/** Resolves to true if nothing failed. */
+/** Applies the config and then runs the script, if any. Resolves to true if nothing failed. */
 export async function applyUserData(
   { config, addresses, network, script }: ApplyJob,
   { root, sshKeyName, workspace }: Arguments,

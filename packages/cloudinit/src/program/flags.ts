@@ -33,7 +33,10 @@ export type CommandLine =
     };
 
 const version = '1.9.3';
-/** Listed in the original's order, which does not imply a priority. */
+/**
+ * The flags that select a data source, in the original coreos-cloudinit's order. The order does not
+ * imply a priority.
+ */
 const sourceFlags = [
   'from-file',
   'from-url',
@@ -206,7 +209,7 @@ function readSources(values: FlagValues): readonly SourceChoice[] {
     const isSet = booleanFlags.includes(flag) ? isFlagSet(values, flag) : value !== '';
     return isSet ? [{ flag, value }] : [];
   });
-  // The old name for the EC2 source at its default address.
+  // -from-metadata-service is the old flag for the EC2 source at its default address.
   if (isFlagSet(values, 'from-metadata-service')) {
     sources.push({ flag: 'from-ec2-metadata', value: linkLocalMetadataUrl });
   }

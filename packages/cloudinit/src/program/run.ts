@@ -40,13 +40,19 @@ export type Io = {
   /** Whether stderr is a terminal. */
   readonly isTerminal: boolean;
   readonly environment: Readonly<Record<string, string | undefined>>;
-  /** Tunes V8 for a short run, at the cost of peak performance. */
+  /** Tunes V8 to finish a short run sooner, at the cost of slowing down a long one. */
   readonly tuneForShortRun: () => void;
 };
 
-/** With fewer lines, loading node:v8 to change V8's flags takes longer than the tuning saves. */
+/**
+ * V8 is only tuned for user-data with at least this many lines. For smaller input, loading node:v8
+ * takes longer than the tuning saves.
+ */
 const tunedLinesMin = 1000;
-/** Longer input takes so long to check that V8's default settings are faster. */
+/**
+ * V8 is only tuned for user-data up to this length. Larger input takes so long to check that V8's
+ * default settings are faster.
+ */
 const tunedLengthMax = 256 * 1024;
 
 const localMachine: Machine = {
@@ -73,7 +79,10 @@ type LoadedUserData = {
   readonly displayName: string;
   /** Undefined if the user-data could not be read. The error has already been logged. */
   readonly content: DecodedUserData | undefined;
-  /** Undefined if the only source is a file, which is read directly. */
+  /**
+   * The data source that provided the user-data. Undefined if the only source is a file, which is
+   * read directly.
+   */
   readonly source: DataSource | undefined;
 };
 
@@ -114,8 +123,8 @@ async function run(options: Arguments, io: Io, machine: Machine): Promise<number
     () => options.converter && convertNetconf(options.converter, metadata.network),
   );
   if (network === undefined) return 1;
-  // The original only exists on CoreOS. This program may run on a laptop, which a forgotten -root
-  // must not reconfigure.
+  // Unlike the original coreos-cloudinit, this program may run on a laptop. Forgetting -root there
+  // must not reconfigure the laptop.
   if (options.root === '' && !existsSync(join(machine.root, coreosDir))) {
     log(`this machine is not a CoreOS node (no ${coreosDir}): specify a directory with -root=DIR`);
     return 1;
@@ -150,7 +159,7 @@ function reportFindings(
   return parsed;
 }
 
-/** If `operation` throws, logs the error and returns undefined. */
+/** Runs `operation` and returns its result as `value`. If it throws, logs the error and returns undefined. */
 async function runOrLog<T>(
   action: string,
   log: (line: string) => void,
@@ -185,7 +194,7 @@ function printParseError(
   stdout(`Failed to parse user-data: ${escapeControls(reason)}\nContinuing...\n`);
 }
 
-/** Returns undefined, after logging the reason, if no source is usable. */
+/** Loads the user-data from the first usable source. If there is none, logs the reason and returns undefined. */
 async function loadUserData(
   sources: readonly SourceChoice[],
   dependencies: Dependencies,

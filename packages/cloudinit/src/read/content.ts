@@ -9,7 +9,7 @@ export type ContentResult =
 
 const filesTooLargeMessage = `the files unpack to more than ${formatMebibytes(limits.unpackedBytes)}`;
 
-/** Returns a decoder for the files of one config, which share a limit on their total decompressed size. */
+/** Returns a function that decodes the files of one config. Their total decompressed size is limited. */
 export function createContentDecoder(): (bytes: Buffer, encoding: string) => ContentResult {
   let remainingBytes: number = limits.unpackedBytes;
   return (bytes, encoding) => {
@@ -57,7 +57,7 @@ function decodeBase64(text: string): ContentResult {
   return { ok: true, bytes: Buffer.from(base64, 'base64') };
 }
 
-/** If the stream is truncated after its header, returns the data that could be decompressed. */
+/** Decompresses gzip data. If the data is truncated after the header, returns as much as could be decompressed. */
 export function gunzip(
   bytes: Buffer,
   { bytesMax, tooLargeMessage }: { readonly bytesMax: number; readonly tooLargeMessage: string },

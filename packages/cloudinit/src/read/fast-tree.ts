@@ -11,7 +11,7 @@ import { splitLinesCached } from './text-lines.js';
 import { toKeyName } from './tree-node.js';
 import type { KeyName, MapEntry, MapNode, ListNode, Position, TreeNode } from './tree-node.js';
 
-/** Returns undefined if the text uses YAML outside the supported subset. */
+/** Parses the text into a tree. Returns undefined if it uses YAML features outside the supported subset. */
 export function readFastTree(text: string): TreeNode | undefined {
   // A byte order mark, CR line endings and a final line of only whitespace have special rules, so
   // leave them to the library.
@@ -26,14 +26,20 @@ export function readFastTree(text: string): TreeNode | undefined {
 
 class UnsupportedSyntax extends Error {}
 
-/** Far below `limits.depth`, so that only the library reports excessive nesting. */
+/**
+ * The nesting limit of this parser. It is far below `limits.depth`, so that input that is too deep
+ * always falls back to the YAML library, which reports the error.
+ */
 const depthMax = limits.depth / 2;
 
 const keyPattern = /^([\w/][\w./-]{0,200}) *$/;
 const commentPattern = /#.*$/y;
 const quotedScalarPattern = /(?:'([^'\t]*(?:''[^'\t]*)*)'|"([^"\\\t]*)") *(?:(?<= )#.*)?$/y;
 const blockHeaderPattern = /\|([-+]?) *(?:(?<= )#.*)?$/y;
-/** Matches unquoted values that start with or contain YAML syntax, and so have another meaning or need quotes. */
+/**
+ * Matches text that this parser cannot treat as a plain unquoted value, because it starts with or
+ * contains YAML syntax.
+ */
 const specialScalarPattern = /^(?:[?:,[\]{}#&*!|>'"%@`]|-(?: |$))|: |:$|\t/;
 
 class FastReader {
@@ -102,7 +108,8 @@ class FastReader {
     const position = this.#positionAt(column);
     const items: TreeNode[] = [];
     do {
-      // If the list is not indented relative to its parent map, this line is the map's next key.
+      // A list may be indented as far as the keys of its parent map. In that case, a line without a
+      // hyphen is the map's next key.
       if (!this.#isListItem(column)) break;
       items.push(this.#readValue(skipSpaces(this.#lineText, column + 1), column, false));
     } while (this.#column === column);
@@ -110,7 +117,10 @@ class FastReader {
     return { kind: 'list', items, position };
   }
 
-  /** Reads the value after a key or hyphen at `parentColumn`, and advances to the line after the value. */
+  /**
+   * Reads the value that starts at `column`, and advances to the line after it. `parentColumn` is
+   * the column of the key or list hyphen that owns the value.
+   */
   #readValue(column: number, parentColumn: number, isMapValue: boolean): TreeNode {
     const firstChar = this.#lineText[column];
     if (
@@ -158,7 +168,10 @@ class FastReader {
     return createScalarNode(resolvePlainScalar(text), text, position);
   }
 
-  /** Reads a literal block scalar: all lines after the "|" that are indented at least as far as its first line. */
+  /**
+   * Reads a multi-line "|" value. It continues while lines are indented at least as far as its
+   * first non-blank line.
+   */
   #readBlockScalar(parentColumn: number, chomp: string): string {
     const startLine = this.#lineIndex + 1;
     let firstContentLine = startLine;

@@ -19,7 +19,7 @@ import { resolvePlainScalar, createScalarNode } from './scalars.js';
 import { toKeyName } from './tree-node.js';
 import type { Position, MapEntry, ScalarNode, NullNode, TreeNode } from './tree-node.js';
 
-/** Throws a YamlProblem if the text is not valid YAML or exceeds a limit. */
+/** Parses the text into a tree. Throws a `YamlError` if it is not valid YAML or exceeds a limit. */
 export function readLibraryTree(text: string): TreeNode {
   const lines = new LineCounter();
   const document = parseDocument(text, lines);
@@ -58,7 +58,7 @@ class TreeReader {
       });
     }
     if (isAlias(node)) return this.#readAlias(node.source, position, depth);
-    // Anchors are not redefined while an alias is being expanded.
+    // Register the node's anchor, unless the node is only being read again to expand an alias.
     if (isNode(node) && node.anchor !== undefined && this.#aliasDepth === 0) {
       this.#anchors.set(node.anchor, node);
     }
@@ -76,8 +76,8 @@ class TreeReader {
   }
 
   /**
-   * Returns the scalar's source text without quotes. If a block scalar ends the file without a
-   * final newline, the library adds one, but libyaml does not.
+   * Returns the scalar's source text without quotes. If the file ends in a block scalar with no
+   * final newline, the library appends one. That newline is removed here to match libyaml.
    */
   #scalarText(node: Scalar): string {
     const text = node.source ?? (typeof node.value === 'string' ? node.value : '');
@@ -124,7 +124,10 @@ class TreeReader {
     return [...inheritedEntries, ...explicitEntries];
   }
 
-  /** YAML parses `{{ token }}` as a map whose key is a map, but the author meant it as a template placeholder. */
+  /**
+   * Builds the error for a key that is a map or list. The usual cause is an unfilled template
+   * placeholder such as `{{ token }}`, which YAML parses as a map whose key is a map.
+   */
   #invalidKeyProblem(key: TreeNode, position: Position): YamlProblem {
     const message = `invalid map key: ${formatGoValue(key)}`;
     const line = this.#text.split('\n')[position.line - 1] ?? '';
@@ -176,9 +179,9 @@ function readBinary(text: string, position: Position): ScalarNode {
 }
 
 /**
- * Parses the first document and ignores any others. Returns undefined if there is none. Throws a
- * YamlProblem for excessive nesting before the library recurses into it. Syntax errors are not
- * thrown, but stored in the document.
+ * Parses the first YAML document, or returns undefined if there is none. Syntax errors are stored
+ * in the returned document. Excessive nesting throws a `YamlError` instead, before the library's
+ * recursion can overflow the stack.
  */
 function parseDocument(text: string, lines: LineCounter): Document | undefined {
   const parser = new Parser(lines.addNewLine);
@@ -190,7 +193,8 @@ function parseDocument(text: string, lines: LineCounter): Document | undefined {
     for (const token of parser.next(lexeme)) {
       for (const document of composer.next(token)) return document;
     }
-    // Allow two extra stack entries: the document at the bottom, and possibly a scalar on top.
+    // The parser's stack may be two entries deeper than the nesting: it has the document at the
+    // bottom, and possibly a scalar on top.
     const deepest = parser.stack[limits.depth + 2];
     if (deepest !== undefined) throw tooDeepProblem(text.slice(0, deepest.offset));
   }
@@ -202,8 +206,8 @@ function parseDocument(text: string, lines: LineCounter): Document | undefined {
 }
 
 /**
- * Computes the position from the text, because the `LineCounter` has not yet seen the newlines in
- * the most recent tokens.
+ * Builds the error for excessive nesting at the end of `precedingText`. The position is computed
+ * from the text, because the `LineCounter` has not yet seen the most recent newlines.
  */
 function tooDeepProblem(precedingText: string): YamlProblem {
   const lines = precedingText.split('\n');

@@ -6,13 +6,16 @@ const mebibyte = 1024 * 1024;
 export const limits = {
   /** The size of the user-data text. For compressed user-data, it also limits the decompressed size. */
   textBytes: mebibyte,
-  /** Any other file or response of a data source: metadata, an OVF environment, a list of SSH keys. */
+  /**
+   * The size of any other file or response from a data source, such as metadata, an OVF environment
+   * or a list of SSH keys.
+   */
   metadataBytes: 4 * mebibyte,
   /** The nesting depth of lists and maps. */
   depth: 100,
-  /** Alias expansions. An alias inside an aliased node counts each time that node is expanded. */
+  /** The number of alias expansions. An alias inside an aliased node counts each time that node is expanded. */
   aliases: 100,
-  /** Keys, values and list items, including those that aliases repeat. */
+  /** The number of keys, values and list items, including copies made by aliases. */
   nodes: 100_000,
   /** The total decompressed size of all gzip-encoded files in a config. */
   unpackedBytes: 64 * mebibyte,

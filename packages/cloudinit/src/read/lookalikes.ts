@@ -74,7 +74,7 @@ export function findSyntaxLookalike(line: string): LookalikeMatch | undefined {
   return lineBreak === null ? undefined : { character: lineBreak[0], index: lineBreak.index };
 }
 
-/** Returns the first character in a key or value that is probably unintended. */
+/** Returns the first lookalike character in a key or value that is probably unintended, such as a curly quote. */
 export function findLookalike(text: string): string | undefined {
   // Fast path: almost all text is printable ASCII.
   if (/^[ -~]*$/.test(text)) return undefined;

@@ -1,6 +1,6 @@
-// Resolves scalars like coreos-cloudinit's YAML 1.1 parser. y, no and on are booleans, 0644 is
-// octal, and 08 is a float. Base-60 numbers and dates remain strings. (yaml.org/type, with
-// libyaml's quirks)
+// Determines the type and value of a YAML scalar, as coreos-cloudinit's YAML 1.1 parser does. For
+// example, `y`, `no` and `on` are booleans, 0644 is octal, and 08 is a float. Base-60 numbers and
+// dates remain strings. (yaml.org/type, with libyaml's quirks)
 import type { NullNode, Position, ScalarNode } from './tree-node.js';
 
 export type ScalarValue =
@@ -45,7 +45,7 @@ function parseNumber(text: string): ScalarValue | undefined {
   return floatPattern.test(text) ? { type: 'float', value: Number(text) } : undefined;
 }
 
-/** `text` is the scalar's source text, without quotes. */
+/** Creates the tree node for a resolved scalar. `text` is its source text, without quotes. */
 export function createScalarNode(
   resolved: ScalarValue,
   text: string,

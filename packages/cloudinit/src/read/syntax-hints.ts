@@ -4,7 +4,10 @@ import { explainCharacter, findSyntaxLookalike } from './lookalikes.js';
 import type { Position } from './tree-node.js';
 import type { YamlLines } from './yaml-lines.js';
 
-/** Hints for common paste and tool mistakes, matched against the text at the error position. */
+/**
+ * Hints for common mistakes made by pasting or by tools. Each pattern is matched against the text
+ * at the error position.
+ */
 const commonMistakes: readonly (readonly [RegExp, string])[] = [
   [/^(?:<{7}|={7}|>{7})/, 'a merge conflict was never resolved'],
   [/^```/, 'this is a Markdown code fence: remove the line'],
@@ -14,14 +17,18 @@ const commonMistakes: readonly (readonly [RegExp, string])[] = [
 
 const templatePattern = /\{\{.*?\}\}|\{%.*?%\}/;
 
-/** The hint for the braces of an unrendered template, which YAML parses as maps. */
+/** The end of the hint for an unfilled template such as `{{ token }}`, whose braces YAML parses as maps. */
 export const unfilledTemplateHint = 'is a template that was never filled in';
 
 export type SyntaxHint = { readonly position: Position; readonly hint: string | undefined };
 
-/** `message` is libyaml's error message, and `position` is where the YAML library stopped. */
+/**
+ * Finds the likely cause of a syntax error, and returns its position and a hint. `message` is
+ * libyaml's error message, and `position` is where the YAML library stopped.
+ */
 export function explainSyntax(message: string, position: Position, lines: YamlLines): SyntaxHint {
-  // An error that affects a whole document is only detected on a later line.
+  // The "<document start>" error is only detected below the line that causes it, so look at the
+  // line above.
   const line = message.endsWith('<document start>') ? lines.findLineAbove(position) : position.line;
   const placeholder = templatePattern.exec(lines.lineText(line))?.[0];
   if (placeholder !== undefined)

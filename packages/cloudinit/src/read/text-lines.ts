@@ -12,8 +12,8 @@ export function splitLinesCached(text: string): readonly string[] {
 }
 
 /**
- * Most texts have only LF line endings, and splitting on a string is many times faster than on a
- * regular expression.
+ * Splits text into lines. Text without a CR is split on the string "
+ * ", which is many times faster than the regular expression.
  */
 export function splitLines(text: string): string[] {
   return text.split(text.includes('\r') ? lineEndingPattern : '\n');

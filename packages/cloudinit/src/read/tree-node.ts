@@ -5,8 +5,8 @@ export type Position = { readonly line: number; readonly column: number };
 export type MapNode = {
   readonly kind: 'map';
   /**
-   * In source order, including duplicate keys. Entries merged with `<<` come first, unless the map
-   * itself defines their key.
+   * The entries in source order, including duplicate keys. Entries inherited with YAML's `<<` merge
+   * key come first, and are omitted if the map defines the same key itself.
    */
   readonly entries: readonly MapEntry[];
   readonly position: Position;
@@ -16,8 +16,8 @@ export type MapEntry = {
   /** The normalized key, with each "-" replaced by "_". */
   readonly key: string;
   /**
-   * The key as written. Undefined if it is not a string, because the original's line search cannot
-   * find such a key.
+   * The key as written, used to find its line the way the original coreos-cloudinit does. Undefined
+   * for a non-string key, which that search cannot find.
    */
   readonly rawKey: string | undefined;
   readonly keyPosition: Position;

@@ -23,7 +23,7 @@ export function readTree(text: string): TreeResult {
   }
 }
 
-/** If the text is too large, returns a problem at the position where it exceeds the limit. */
+/** If the text is too large, returns an error at the position where it exceeds the limit. */
 function checkSizeLimit(text: string): YamlProblem | undefined {
   // A UTF-16 code unit takes at most three bytes in UTF-8.
   if (text.length * 3 <= limits.textBytes) return undefined;
@@ -42,13 +42,13 @@ function checkSizeLimit(text: string): YamlProblem | undefined {
 }
 
 /**
- * Returns the value of `key` in a map. If the key is repeated, its maps or lists are merged, and
- * otherwise the last non-null value wins.
+ * Returns the value of `key` in a map. If the key appears more than once, map values are merged and
+ * list values are concatenated. For scalars, the last non-null value wins.
  */
 export function getValue(node: TreeNode | undefined, key: string): TreeNode | undefined {
   if (node?.kind !== 'map') return undefined;
-  // Hot path: keys are looked up many times and rarely repeated. An indexed loop avoids the
-  // iterator's allocation per step.
+  // Use an indexed loop, because this is a hot path and an iterator would allocate at each step.
+  // Keys are rarely repeated, so merging is a separate slow path.
   const { entries } = node;
   let first: MapEntry | undefined;
   let isRepeated = false;
@@ -79,7 +79,7 @@ function mergeDuplicateValues(entries: readonly MapEntry[], key: string): TreeNo
   return last;
 }
 
-/** Returns the last entry with this key, which must be spelled with underscores. */
+/** Returns the last entry with this key. Spell `key` with underscores, not hyphens. */
 export function getEntry(node: TreeNode | undefined, key: string): MapEntry | undefined {
   return node?.kind === 'map' ? node.entries.findLast((entry) => entry.key === key) : undefined;
 }

@@ -4,14 +4,14 @@
 import { splitLines } from './text-lines.js';
 import type { Position } from './tree-node.js';
 
-/** A warning about how a real CoreOS machine would treat the file as it is saved. */
+/** A warning that a real CoreOS machine would not accept the file in the form it was saved. */
 export type Note = Position & {
   readonly rule: 'mark-before-header' | 'file-form';
   readonly message: string;
 };
 
 export type Unwrapped = {
-  /** The text with LF line endings. All significant content keeps its line and column. */
+  /** The text with LF line endings. The config's content stays at its original lines and columns. */
   readonly text: string;
   readonly notes: readonly Note[];
 };
@@ -27,7 +27,10 @@ export const byteOrderMarkNote: Note = {
 const preamblePattern =
   /^(?:[ \t]*(?:---[ \t]*|(?:```|~~~)[^\n]*|#(?:[ \t#][^\n]*)?)?\n)*[ \t]*(?=#cloud-config(?:[^\S\n]|\u0085)*(?:\n|$))/;
 
-/** Returns the text as if it started with its header, or undefined if it is not a cloud-config. */
+/**
+ * Removes whatever surrounds a cloud-config, such as lines before the #cloud-config header. Returns
+ * undefined if the input is not a cloud-config.
+ */
 export function unwrap(input: string): Unwrapped | undefined {
   // Strip byte order marks and normalize line endings. YAML accepts every kind of line ending, even
   // mixed in one file.
@@ -36,7 +39,8 @@ export function unwrap(input: string): Unwrapped | undefined {
   const preamble = preamblePattern.exec(text)?.[0];
   if (preamble === undefined) return undefined;
   const fenceStart = findClosingFence(text, preamble.length - preamble.lastIndexOf('\n') - 1);
-  // Replace the preamble with spaces, because a second "---" marker would start a second document.
+  // Blank out the preamble instead of keeping it, because a second "---" marker in it would start a
+  // second YAML document.
   const unwrapped = preamble.replace(/\S/g, ' ') + text.slice(preamble.length, fenceStart);
   const notes = [
     ...(input.startsWith('\uFEFF') ? [byteOrderMarkNote] : []),
@@ -48,7 +52,10 @@ export function unwrap(input: string): Unwrapped | undefined {
   return { text: unwrapped, notes };
 }
 
-/** Returns the offset of the last line if it is a code fence that is indented no further than the header. */
+/**
+ * Returns the offset of the closing Markdown code fence, if any. It must be the last line, and be
+ * indented no further than the header.
+ */
 function findClosingFence(text: string, indentation: number): number | undefined {
   const trimmed = text.trimEnd();
   const lastLineStart = trimmed.lastIndexOf('\n') + 1;

@@ -46,7 +46,10 @@ function decompress(bytes: Buffer): Buffer {
   throw new CloudinitError('E_USER_DATA', message);
 }
 
-/** Real CoreOS machines require a first line that ends in LF, and only accept UTF-8 without a byte order mark. */
+/**
+ * Returns a warning if real CoreOS machines would reject the file's encoding. They only accept
+ * UTF-8 without a byte order mark, and need an LF after the first line.
+ */
 function findEncodingProblem(bytes: Buffer): string | undefined {
   const start = bytes.toString('latin1', 0, 3);
   if (start === '\u00ef\u00bb\u00bf') return byteOrderMarkNote.message;
@@ -71,7 +74,8 @@ export function isIgnition(text: string): boolean {
   if (typeof value !== 'object' || value === null) return false;
   const entries = Object.entries(value);
   const version = entries.find(([key]) => key.toLowerCase() === 'ignitionversion')?.[1] as unknown;
-  // "1.0" is an integer to JSON.parse but not to the original.
+  // Check the source text too. JSON.parse turns 1.0 into an integer, but the original
+  // coreos-cloudinit rejects it as a version.
   const isIntegerLiteral = /"ignitionversion"\s*:\s*-?\d+\s*[,}]/i.test(text);
   if (Number.isInteger(version) && isIntegerLiteral) return true;
   const section = entries.find(([key]) => key.toLowerCase() === 'ignition')?.[1] as unknown;

@@ -49,7 +49,10 @@ export class YamlLines {
     return 0;
   }
 
-  /** Returns the line of the first key colon at or after `position`. That colon belongs to the misplaced key. */
+  /**
+   * Returns the first line at or after `position` that has a key's colon. After a "mapping values"
+   * error, that is the line of the misplaced key.
+   */
   findColonLine(position: Position): number {
     if (keyColonPattern.test(this.textFrom(position))) return position.line;
     for (let line = position.line + 1; line <= this.#lines.length; line += 1) {
@@ -58,7 +61,10 @@ export class YamlLines {
     return position.line;
   }
 
-  /** Returns the line after a plain scalar, which continues over further-indented lines that have no colon. */
+  /**
+   * Returns the first line after the unquoted value at `position`. Such a value continues over
+   * lines that are indented further and have no colon.
+   */
   findLineAfterScalar(position: Position): number {
     for (let line = position.line + 1; line <= this.#lines.length; line += 1) {
       if (this.#isBlank(line)) continue;

@@ -1,6 +1,6 @@
-// Converts YAML errors into problems with a position, libyaml's message, and the line number that
-// the original prints. That number is 0-based for scanner errors, and always 1 for errors in later
-// phases.
+// Converts errors from the YAML library to the messages and line numbers that the original
+// coreos-cloudinit prints, which uses libyaml. Its line number is 0-based for scanner errors, and
+// always 1 for errors in later phases.
 import type { Document, LineCounter } from 'yaml';
 import { describeCharacter } from './lookalikes.js';
 import { explainSyntax } from './syntax-hints.js';
@@ -10,9 +10,9 @@ import { YamlLines } from './yaml-lines.js';
 export class YamlProblem extends Error {
   readonly rule: 'syntax' | 'limit';
   readonly position: Position;
-  /** The line number in the original's report. */
+  /** The line number that the original coreos-cloudinit reports. */
   readonly referenceLine: number;
-  /** The original's message. It differs from `message` if the original's wording is unhelpful. */
+  /** The message that the original coreos-cloudinit reports. `message` differs where that wording is unhelpful. */
   readonly referenceMessage: string;
   readonly hint: string | undefined;
 
@@ -89,8 +89,8 @@ export function findLibraryProblem(
 }
 
 /**
- * libyaml keeps reading past the point where the library stops, so it reports some errors on a
- * later line or with a different message.
+ * Returns the message and line that libyaml would report. libyaml reads past the point where the
+ * YAML library stops, so it finds some errors on a later line or with a different message.
  */
 function predictLibyamlError(
   message: string,
@@ -123,8 +123,8 @@ function predictLibyamlError(
       if (position.column > lines.contentColumn(line))
         return { message, line: lines.findColonLine(position) };
       if (lines.textFrom(position).startsWith('- ')) return { message: missingKeyMessage, line };
-      // Without a colon, the first key of a map could still be a plain scalar. A later one is a key
-      // that lacks its colon.
+      // This line has no colon. If it is the first of its block, libyaml takes it for a plain
+      // value. Otherwise it takes it for a key that lacks its colon.
       const previousLine = lines.findLineAbove(position);
       const isFirstKey = previousLine === 0 || lines.contentColumn(previousLine) < position.column;
       return {
@@ -137,7 +137,7 @@ function predictLibyamlError(
   }
 }
 
-/** Reports the first character that YAML forbids, including those that stand for invalid UTF-8 bytes. */
+/** Returns an error for the first character that YAML forbids, such as a control character. */
 export function checkControlCharacters(text: string): YamlProblem | undefined {
   const forbiddenPattern =
     /[\u0000-\u0008\u000b\u000c\u000e-\u001f\u007f-\u0084\u0086-\u009f\ufffe\uffff]/;

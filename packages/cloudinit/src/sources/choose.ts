@@ -6,7 +6,10 @@ import type { DataSource } from './data-source.js';
 
 const timeoutMs = 5 * 60_000;
 
-/** Resolves to undefined if no source becomes available within five minutes, or if none ever can. */
+/**
+ * Resolves to the first source that becomes available. Resolves to undefined after five minutes, or
+ * as soon as no source can still appear.
+ */
 export async function chooseSource(
   sources: readonly DataSource[],
   options: { readonly clock: Clock; readonly log: (line: string) => void },
@@ -25,7 +28,7 @@ export async function chooseSource(
   }
 }
 
-/** Rejects if the source is unavailable and cannot appear later. */
+/** Polls the source until it is available. Rejects if it is unavailable and cannot appear later. */
 async function waitUntilAvailable(
   source: DataSource,
   { clock, log }: { readonly clock: Clock; readonly log: (line: string) => void },

@@ -27,7 +27,7 @@ export const emptyMetadata: Metadata = {
 type Awaitable<T> = T | Promise<T>;
 
 export type DataSource = {
-  /** The original's name for this type of source. */
+  /** The name of this type of source, as the original coreos-cloudinit logs it. */
   readonly type: string;
   /** The file or URL of the user-data, for messages. */
   readonly location: string;

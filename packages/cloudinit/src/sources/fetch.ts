@@ -18,7 +18,7 @@ export type FetchedUserData = {
   readonly content: DecodedUserData | undefined;
 };
 
-/** Resolves to undefined if no source is available. */
+/** Fetches the user-data from the first available source. Resolves to undefined if there is none. */
 export async function fetchUserData(
   choices: readonly SourceChoice[],
   dependencies: Dependencies,
@@ -41,7 +41,7 @@ export async function fetchUserData(
 
 function describeFetchError(error: unknown, { location }: DataSource): string {
   if (error instanceof TextEncodingError) return `${location}: ${error.message}`;
-  // These messages already include their context.
+  // An E_USER_DATA message already says what failed, so it needs no prefix.
   if (error instanceof CloudinitError && error.code === 'E_USER_DATA') return error.message;
   return `Failed fetching user-data from datasource: ${errorMessage(error)}`;
 }

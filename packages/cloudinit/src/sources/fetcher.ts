@@ -47,13 +47,16 @@ export class Fetcher {
         ? undefined
         : `${withoutPassword(url)} returned HTTP status ${status}`;
     } catch (error) {
-      // An oversized response means that the source is available. Waiting would not help, and
-      // reading it will report the limit.
+      // An oversized response still counts as available. Retrying would not help, and the actual
+      // fetch will report the size limit.
       return findTooLargeError(error) === undefined ? errorMessage(error) : undefined;
     }
   }
 
-  /** Throws a CloudinitError: E_NOT_FOUND for a 4xx response, and E_FETCH for any other failure. */
+  /**
+   * Fetches the URL, retrying on network and server errors. Throws a CloudinitError: E_NOT_FOUND
+   * for a 4xx response, and E_FETCH for any other failure.
+   */
   async get(
     url: string,
     headers: Headers = {},

@@ -4,7 +4,7 @@ import { TooLargeError, readLimitedSync, systemErrorCode } from '@corral/kit';
 import { CloudinitError } from '../read/errors.js';
 import { limits } from '../read/limits.js';
 
-/** Throws a CloudinitError (E_USER_DATA) if the file exceeds `bytesMax`. System errors are rethrown. */
+/** Reads a file. Throws a CloudinitError (E_USER_DATA) if it exceeds `bytesMax`. System errors are rethrown. */
 export function readSourceFile(path: string, bytesMax: number): Buffer {
   try {
     return readLimitedSync(path, bytesMax);

@@ -4,7 +4,10 @@ import type { CloudConfig } from '../config/cloud-config.js';
 import type { Addresses } from '../read/substitute.js';
 import type { Metadata } from './data-source.js';
 
-/** The hostname in the user-data takes precedence. The SSH keys of both are combined. */
+/**
+ * Merges the platform's metadata into the config. The config's hostname takes precedence, and the
+ * SSH keys of both are combined.
+ */
 export function mergeMetadata(
   config: CloudConfig,
   { hostname, sshKeys }: Metadata,
@@ -22,8 +25,8 @@ export function mergeMetadata(
 }
 
 /**
- * Prefers the platform's addresses. Falls back to the variables from /etc/environment, which the
- * systemd unit passes in.
+ * Returns the machine's addresses from the platform's metadata. A missing one falls back to its
+ * COREOS_* variable, which the systemd unit passes in from /etc/environment.
  */
 export function resolveAddresses(
   { addresses }: Pick<Metadata, 'addresses'>,

@@ -1,5 +1,6 @@
-// Data sources for cloud metadata services, which serve user-data and metadata under a root URL. An
-// unknown path counts as empty. (coreos-cloudinit 1.9.3, datasource/metadata/metadata.go)
+// Data sources for cloud metadata services, which serve user-data and metadata under a root URL. A
+// path that the service does not have is treated as empty. (coreos-cloudinit 1.9.3,
+// datasource/metadata/metadata.go)
 import { withoutPassword } from '@corral/kit';
 import { parseAddress } from '../netconf/addresses.js';
 import { limits } from '../read/limits.js';
@@ -131,7 +132,7 @@ const packet: Service = {
   },
 };
 
-/** If there are several addresses of one kind, the last one wins. */
+/** Extracts the public and private addresses. If there are several of one kind, the last one wins. */
 function parsePacketAddresses(entries: readonly unknown[]): Addresses {
   const addresses: { -readonly [Name in keyof Addresses]: Addresses[Name] } = {};
   for (const entry of entries) {

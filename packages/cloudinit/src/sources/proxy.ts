@@ -25,7 +25,10 @@ export function proxyFromEnvironment(
   };
 }
 
-/** An entry such as `example.com` also matches its subdomains, and `*` matches every host. */
+/**
+ * Whether a NO_PROXY entry matches the host and port. `example.com` also matches its subdomains,
+ * and `*` matches every host.
+ */
 function matchesNoProxy(entry: string, host: string, port: string): boolean {
   if (entry === '' || entry === '*') return entry === '*';
   const [, name = entry, entryPort = port] = /^(.*[^:]):(\d+)$/.exec(entry) ?? [];

@@ -58,7 +58,10 @@ function findUrlParameter(text: string, log: (line: string) => void): string {
   return url;
 }
 
-/** CloudSigma provides its server context on the second serial port, which this program cannot read. */
+/**
+ * The CloudSigma source is never available. CloudSigma provides its data on the second serial port,
+ * which this program cannot read.
+ */
 export function cloudsigmaSource(productFile: string): DataSource {
   return {
     type: 'server-context',

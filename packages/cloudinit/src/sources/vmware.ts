@@ -12,7 +12,7 @@ import { readFileIfExists, checkPathAvailability } from './files.js';
 import type { Metadata, DataSource } from './data-source.js';
 import { findElements, parseXml } from './xml.js';
 
-/** Reads a key, given without its `guestinfo.` prefix. Resolves to '' if the key is not set. */
+/** Returns the value of a guestinfo key, or '' if it is not set. `key` omits the `guestinfo.` prefix. */
 type KeyReader = (key: string) => Promise<string>;
 
 /** Reads the keys from an OVF environment file. */
@@ -40,8 +40,8 @@ const alternativesHint =
   'pass an OVF environment with -from-vmware-ovf-env=FILE, or a file with -from-file=FILE';
 
 /**
- * Reads the keys through the hypervisor's backdoor channel. That takes special CPU instructions, so
- * VMware's own tool does it.
+ * Reads the guestinfo keys by running vmware-rpctool. It queries the hypervisor with special CPU
+ * instructions that Node cannot execute.
  */
 export function guestinfoSource(
   productFile: string,

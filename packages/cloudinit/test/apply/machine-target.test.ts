@@ -11,7 +11,10 @@ import { planCloudConfig } from '../../src/apply/plan.js';
 import { parseBody } from '../support/cloud-config.js';
 import { writeFileIn, temporaryDir, readFileIn } from '../support/temporary-dir.js';
 
-/** Applies `body`. `results` maps command-line prefixes to fake results. All other commands succeed. */
+/**
+ * Applies the cloud-config `body` with fake commands. A command succeeds unless its command line
+ * starts with a key of `results`, in which case it gets that result.
+ */
 async function apply(
   body: string,
   results: Readonly<Record<string, ProgramResult>> = {},
@@ -105,8 +108,8 @@ describe('units', () => {
     const socket = writeFileIn(dir.path, 'run/systemd/private', '');
     const unitFile = join(dir.path, 'etc/systemd/system/a.service');
     const first = await apply(body, {}, dir.path);
-    // Simulate a restart of systemd. File timestamps are coarse, so repeat until the socket is
-    // newer than the unit.
+    // Simulate a restart of systemd by touching its socket. File timestamps are coarse, so repeat
+    // until the socket is newer than the unit file.
     do writeFileSync(socket, '');
     while (lstatSync(socket).ctimeMs <= lstatSync(unitFile).ctimeMs);
 

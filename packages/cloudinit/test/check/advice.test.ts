@@ -1,5 +1,5 @@
-// Tests the help for a file's author: hints on the original's findings, and Corral's own warnings,
-// which affect neither the reference report nor the exit code.
+// Tests the hints attached to the validator's findings, and Corral's additional warnings. Neither
+// affects the exit code or the report in the original coreos-cloudinit's format.
 import { describe, expect, it } from 'vitest';
 import { planCloudConfig } from '../../src/apply/plan.js';
 import { parseBody } from '../support/cloud-config.js';

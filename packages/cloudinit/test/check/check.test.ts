@@ -1,4 +1,4 @@
-// Tests the results of a check as programs consume them: one list of findings per file, and the
+// Tests the check results that other programs consume: the list of findings for a file, and the
 // JSON report.
 import { describe, expect, it } from 'vitest';
 import { checkUserData } from '../../src/check/check.js';

@@ -3,7 +3,7 @@ import { parseUserData } from '../../src/check/parse.js';
 import { renderPretty } from '../../src/check/findings/findings.js';
 import { renderReference } from '../../src/check/reference-report.js';
 
-/** Returns the findings for a cloud-config body in the original's format. */
+/** Returns the findings for a cloud-config body, formatted as the original coreos-cloudinit prints them. */
 function referenceFindings(body: string): string[] {
   return parseUserData(`#cloud-config\n${body}`).findings.map(renderReference);
 }

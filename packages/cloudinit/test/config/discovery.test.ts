@@ -1,5 +1,5 @@
-// Tests how etcd2's discovery settings are classified, and that placeholders are told apart from
-// real URLs.
+// Tests how etcd2's discovery settings are classified, including how a placeholder is distinguished
+// from a real URL.
 import { describe, expect, it } from 'vitest';
 import { parseBody } from '../support/cloud-config.js';
 

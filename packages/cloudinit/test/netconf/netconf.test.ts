@@ -1,12 +1,15 @@
-// Tests that each provider's network configuration converts to the same systemd-networkd units as
-// in the original.
+// Tests that each cloud provider's network configuration is converted to the same systemd-networkd
+// units as the original coreos-cloudinit produces.
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { CloudinitError } from '../../src/read/errors.js';
 import { convertNetconf, converters } from '../../src/netconf/index.js';
 import type { Converter } from '../../src/netconf/index.js';
 
-/** Converts `network`, and renders the resulting files, preparations and problems as text. */
+/**
+ * Converts `network`, and renders the result as text: the files, the interfaces to take down, the
+ * kernel modules and the problems.
+ */
 function convertToText(converter: Converter, network: unknown): string {
   const { files, interfaces, modules, problems } = convertNetconf(converter, network);
   return [
@@ -494,7 +497,7 @@ function vmwareRoute(gateway: string, destination: string): unknown {
   };
 }
 
-/** Generates one of the test inputs with one of its values replaced at random. */
+/** Generates a copy of a random input from `providerCases`, with one of its values replaced at random. */
 function mutatedDocument(): fc.Arbitrary<unknown> {
   const source = fc.constantFrom(...providerCases.map(([, , network]) => network));
   const value = fc.oneof(fc.jsonValue(), fc.constantFrom('10.0.0.1', '::1', '255.0.0.0', null));

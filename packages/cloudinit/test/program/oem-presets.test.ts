@@ -1,5 +1,5 @@
-// Tests the source flags and the -oem presets that set them. These tests only parse flags and must
-// send no requests, because the addresses are real.
+// Tests the data source flags and the -oem presets that set them. These tests must only parse flags
+// and never send a request, because the presets contain real metadata addresses.
 import { expect, it } from 'vitest';
 import { readCommandLine } from '../../src/program/flags.js';
 

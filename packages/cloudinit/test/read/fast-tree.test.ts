@@ -21,6 +21,7 @@ function compareWithLibrary(text: string): boolean {
   return tree !== undefined;
 }
 
+/** Picks one of the choices, which are separated by "·". */
 const oneOf = (choices: string): fc.Arbitrary<string> => fc.constantFrom(...choices.split('·'));
 const key = fc.oneof(
   { weight: 30, arbitrary: oneOf('a·b-c') },

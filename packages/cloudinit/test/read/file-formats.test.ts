@@ -1,5 +1,5 @@
-// Tests that a cloud-config gives the same results however it was saved or pasted, with the
-// positions that an editor shows, plus a warning if CoreOS would reject the file.
+// Tests that a cloud-config parses the same however it was saved or pasted. Findings must have the
+// positions that an editor shows, and there must be a warning if CoreOS would reject the file.
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
@@ -13,7 +13,10 @@ const exampleTexts = ['article', 'recipes'].flatMap((name) => {
   const dir = join(import.meta.dirname, '../../../../examples', name);
   return readdirSync(dir).map((file) => readFileSync(join(dir, file), 'utf8'));
 });
-/** A config with a finding, advice, file content that ends in a code fence, and multibyte characters. */
+/**
+ * A config with several awkward features: a validator finding, an advice finding, file content that
+ * ends in a code fence, and multibyte characters.
+ */
 const trickyConfig = `#cloud-config
 hostnam: grüße
 write_files:
@@ -35,8 +38,8 @@ function parse(bytes: Buffer): UserData {
 }
 
 /**
- * Returns the parse result with its line numbers reduced by `lineOffset`, and without the warnings
- * about CoreOS compatibility.
+ * Makes parse results comparable across file formats. Subtracts `lineOffset` from the line numbers,
+ * and removes the warnings about CoreOS compatibility.
  */
 function normalize(data: UserData, lineOffset = 0): unknown {
   if (data.kind !== 'cloud-config') return data;

@@ -44,7 +44,7 @@ describe('resolvePlainScalar', () => {
     expect(resolvePlainScalar(text)).toEqual({ type: 'float', value });
   });
 
-  // The original's YAML library parses neither base-60 numbers nor dates.
+  // The YAML library of the original coreos-cloudinit parses neither base-60 numbers nor dates.
   it.each(['20:30', '190:20:30', '2015-01-01', '2015-01-01T00:00:00Z', 'yEs', 'nUll', 'etcd-lock'])(
     'keeps %s as a string',
     (text) => {

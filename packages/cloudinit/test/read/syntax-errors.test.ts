@@ -1,5 +1,5 @@
-// Tests YAML syntax errors. The position and hint address the file's author, while the reference
-// report has the line number that libyaml gives.
+// Tests YAML syntax errors. Each finding has a position and a hint for the file's author. In
+// coreos-cloudinit's report format, it has libyaml's message and line number instead.
 import { describe, expect, it } from 'vitest';
 import { parseUserData } from '../../src/check/parse.js';
 import { renderReference } from '../../src/check/reference-report.js';

@@ -1,12 +1,13 @@
-// Tests the sources that need special hardware or tools. If these are missing, the source says why,
-// and suggests an alternative.
+// Tests the data sources that need special hardware or tools. When those are missing, the source
+// must say so and suggest an alternative.
 import { describe, expect, it } from 'vitest';
 import type { ProgramResult } from '@corral/units';
 import { applyOnMachine } from '../support/program.js';
 
 /**
- * Runs the program on a machine with this DMI product name. `guestinfo` holds its guestinfo keys.
- * If it is omitted, vmware-rpctool is not installed.
+ * Runs the program on a fake machine whose firmware reports `product` as its product name.
+ * `guestinfo` holds the VMware guestinfo keys. Omit it to simulate that vmware-rpctool is not
+ * installed.
  */
 function applyOnProduct(
   product: string,

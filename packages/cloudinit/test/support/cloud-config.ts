@@ -5,7 +5,10 @@ import { parseUserData } from '../../src/check/parse.js';
 import type { UserData } from '../../src/check/parse.js';
 import type { Addresses } from '../../src/read/substitute.js';
 
-/** Throws if the text cannot be parsed as a cloud-config. The caller checks any findings. */
+/**
+ * Parses `body` with the #cloud-config header prepended. Throws if the result is not a
+ * cloud-config, but not if it merely has findings.
+ */
 export function parseBody(body: string): Extract<UserData, { kind: 'cloud-config' }> {
   const data = parseUserData(`#cloud-config\n${body}`);
   if (data.kind !== 'cloud-config') throw new Error(JSON.stringify(data));

@@ -15,7 +15,7 @@ export type LocalService = {
   [Symbol.asyncDispose](): Promise<void>;
 };
 
-/** Responds with 404 to unknown paths. */
+/** Starts an HTTP server that serves the given responses, and 404 for any other path. */
 export async function startLocalService(
   responses:
     | Readonly<Record<string, CannedResponse>>

@@ -75,7 +75,7 @@ export function sendRequest(
   return rawFetch(url, { ...options, path, headers });
 }
 
-/** Resolves as soon as the response head arrives. */
+/** Sends a GET request, and resolves as soon as the response headers arrive. */
 export async function openRequest(url: string, path: string): Promise<IncomingMessage> {
   const clientRequest = request(`${url}${path}`, { agent: false }).end();
   const [response] = (await once(clientRequest, 'response')) as [IncomingMessage];

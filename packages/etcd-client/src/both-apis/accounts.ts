@@ -1,7 +1,7 @@
 // An interface for managing users, roles and authentication that both the v2 and v3 APIs implement.
 import type { Permissions } from '../auth.js';
 
-/** A change to the accounts that a command requests. */
+/** A change to users, roles or the authentication status. */
 export type Change =
   | { readonly kind: 'add user' | 'set password'; readonly user: string; readonly password: string }
   | { readonly kind: 'remove user'; readonly user: string }
@@ -48,9 +48,9 @@ export interface Accounts {
   isServed(): Promise<boolean>;
   /** Rejects unless the cluster has a quorum and the caller may manage accounts. */
   checkAccess(): Promise<void>;
-  /** Whether a request failed only because something does not exist or is already in the requested state. */
+  /** Whether a request failed only because its user or role is missing, or because the change was already made. */
   isStateConflict(error: unknown): boolean;
-  /** Applying the same change again has no further effect. */
+  /** Applies a change. Idempotent. */
   apply(change: Change): Promise<Outcome>;
   isEnabled(): Promise<boolean>;
   users(): Promise<readonly string[]>;

@@ -8,8 +8,9 @@ import { Etcd3ApiError } from '../v3/errors.js';
 const grpcUnimplemented = 12;
 
 /**
- * Whether the server reports version 3 or later. This is checked before a v3 call, because a client
- * with a certificate uses gRPC and cannot distinguish a server without gRPC from one that is down.
+ * Whether the server reports version 3 or later. Check this before making a v3 call. With a client
+ * certificate that call uses gRPC, and a server without gRPC then looks the same as one that is
+ * down.
  */
 export async function reportsV3(options: EtcdClientOptions, signal: AbortSignal): Promise<boolean> {
   const sender = new EtcdSender({ ...options, rounds: 1 });
@@ -23,7 +24,7 @@ export async function reportsV3(options: EtcdClientOptions, signal: AbortSignal)
   }
 }
 
-/** Whether a call failed because the server lacks its API, or the JSON gateway of the v3 API. */
+/** Whether a call failed because the server does not serve the API, or has disabled the v3 API's JSON gateway. */
 export function isApiMissingError(error: unknown): boolean {
   if (error instanceof Etcd3ApiError) return error.status === grpcUnimplemented;
   if (!(error instanceof ClientError)) return false;

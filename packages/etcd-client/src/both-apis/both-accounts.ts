@@ -1,6 +1,6 @@
-// Runs a user, role or auth command on both APIs, which have separate accounts. The API whose
-// syntax the command uses is the primary. It is changed first, and it determines the output and the
-// error messages.
+// Runs a user, role or auth command on both the v2 and the v3 API, which keep separate accounts.
+// The "primary" API is the one whose syntax the command uses. It is changed first, and determines
+// the output and the error messages.
 import type { Permissions } from '../auth.js';
 import type { EtcdClientOptions } from '../sender.js';
 import { errorText } from '../command-line/error-text.js';
@@ -44,14 +44,15 @@ export class BothAccounts implements Disposable {
   }
 
   /**
-   * Runs `request`, which applies the change to the primary API, and then applies the change to the
-   * other API. Resolves to undefined if only the other API needed changing, so a command that
-   * failed halfway can be retried.
+   * Applies a change to both APIs: first to the primary by calling `request`, then to the other. If
+   * the primary already has the change but the other does not, succeeds with undefined. A command
+   * that failed halfway can therefore be retried.
    */
   async change<T>(change: Change, request: () => Promise<T>): Promise<T | undefined> {
     const [primary, other] = [this.#primary, this.#other];
-    // No transaction spans both APIs. Checking access first prevents a rejection from making them
-    // diverge, but a fault between the two requests or a concurrent command still can.
+    // No transaction spans both APIs. Check access to both first, so that one does not apply a
+    // change that the other rejects. A fault between the two requests or a concurrent command can
+    // still make them diverge.
     await primary.checkAccess();
     const hasOther = await this.#checkOther();
     // Read the guest permissions now, because reading them requires credentials once auth is enabled.
@@ -69,7 +70,8 @@ export class BothAccounts implements Disposable {
         throw commandError(`${error.message}\n${state} ${retryAdvice}`, error);
       }
       if (!hasOther || !primary.isStateConflict(error)) throw error;
-      // v2 rejects the whole request if any part of it is redundant, and scripts rely on that.
+      // v2 rejects a request if some of its roles or permissions are already in the requested
+      // state. Keep that error, because scripts rely on it.
       if (primary === this.#v2 && (await this.#v2.isPartlyGranted(change))) throw error;
       conflict = { error };
     }
@@ -117,7 +119,7 @@ export class BothAccounts implements Disposable {
     return { read: formatGrants('read'), write: formatGrants('write') };
   }
 
-  /** Warns if the other API's auth status differs from `isEnabled`, the status in the primary API. */
+  /** Warns if authentication is enabled in only one API. `isEnabled` is the status in the primary API. */
   async warnIfAuthStatusDiffers(isEnabled: boolean): Promise<void> {
     const other = await this.#readOther((api) => api.isEnabled());
     if (other === undefined || other === isEnabled) return;
@@ -146,8 +148,8 @@ export class BothAccounts implements Disposable {
   }
 
   /**
-   * A user that exists only in the other API may be a different person, so `user add` must not
-   * replace that user's password.
+   * Returns a "skipped" outcome if `user add` names a user that exists only in the other API. That
+   * user may be a different person, whose password must not be replaced.
    */
   async #checkNameClash(change: Change): Promise<Outcome | undefined> {
     if (change.kind !== 'add user') return undefined;
@@ -158,15 +160,18 @@ export class BothAccounts implements Disposable {
   }
 
   /**
-   * Returns the part of `change` that remains to be applied after the primary request. A v3 command
-   * changes one range, and other ranges may map to the same v2 pattern.
+   * Returns `change` without any revocation that must not be mirrored. A v3 command revokes one key
+   * range, but another range with the same v2 pattern may still grant the access.
    */
   async #remainingChange(change: Change): Promise<Change> {
     const isV3PermissionChange = change.kind === 'set permission' && this.#primary === this.#v3;
     return isV3PermissionChange ? this.#v3.preserveRemainingGrants(change) : change;
   }
 
-  /** `guest` is undefined when the server lacks the v2 API. */
+  /**
+   * Warns about keys that stay accessible without a password. `guest` holds the v2 guest role's
+   * permissions, and is undefined if the server lacks the v2 API.
+   */
   #warnAboutUnprotectedKeys(
     outcomes: ReadonlyMap<Accounts, Outcome>,
     guest: Permissions | undefined,
@@ -228,12 +233,12 @@ export class BothAccounts implements Disposable {
   }
 }
 
-/** Both the v2 and the v3 etcdctl print this error's message and exit with 1. */
+/** Creates an error that both the v2 and the v3 etcdctl report by printing its message and exiting with 1. */
 function commandError(message: string, cause: unknown): ClientError {
   return new ClientError('E_AUTH_REFUSED', message, { cause });
 }
 
-/** Sorted by bytes, as both APIs list names. */
+/** Merges lists of names without duplicates. Sorts them in byte order, as both APIs do. */
 function sortedUnion(lists: readonly (readonly string[])[]): readonly string[] {
   return [...new Set(lists.flat())].sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)));
 }

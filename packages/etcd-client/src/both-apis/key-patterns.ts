@@ -2,14 +2,15 @@
 import { toByteString, fromByteString } from '../command-line/bytes.js';
 import { endOfPrefix } from '../v3/bytes.js';
 
-/** Both fields are byte strings, with one character per byte. */
+/** A v3 key range. Both fields are byte strings, with one character per byte. */
 export type KeyRange = { readonly key: string; readonly rangeEnd: string };
 
 export const openEnd = '\0';
 
 /**
- * Returns undefined for a range that is neither a single key nor a prefix. Every v2 key starts with
- * a slash, so a missing slash is added, as `etcdctl set` does.
+ * Converts a v3 range to a v2 pattern. Returns undefined if the range is neither a single key nor a
+ * prefix. Adds a missing leading slash, as `etcdctl set` does, because every v2 key starts with
+ * one.
  */
 export function rangeToPattern({ key, rangeEnd }: KeyRange): string | undefined {
   if (rangeEnd === openEnd && (key === openEnd || key === '')) return '/*';

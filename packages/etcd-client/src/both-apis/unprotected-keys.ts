@@ -21,8 +21,8 @@ export function createLauncher(etcdctl: string): Launcher {
 }
 
 /**
- * `corral etcdctl` puts its own command line in this variable, because a bare `etcdctl` would not
- * find the cluster.
+ * The environment variable in which `corral etcdctl` passes its own command line. Suggested
+ * commands use it, because a bare `etcdctl` would not find the cluster.
  */
 export const commandVariable = 'CORRAL_ETCDCTL_COMMAND';
 
@@ -44,14 +44,16 @@ export async function guestPermissions(
     return (await auth.role(guestName, callOptions)).permissions;
   } catch (error) {
     if (httpStatusOf(error) !== 404) throw error;
-    // Enabling authentication creates the guest role with access to all keys.
+    // The guest role does not exist. Enabling authentication will create it with access to all
+    // keys, unless authentication is already enabled.
     return (await auth.isEnabled(callOptions)) ? noKeys : allKeys;
   }
 }
 
 /**
- * `disabledReason` says why authentication remains off in v2, if it does. `guest` is undefined if
- * the guest role cannot be read.
+ * Returns warnings about v2 keys that need no password. `disabledReason` is set if authentication
+ * remains off in v2. `guest` holds the guest role's permissions, or is undefined if they cannot be
+ * read.
  */
 export function v2Warnings(
   disabledReason: string | undefined,
@@ -86,7 +88,7 @@ export function v2Warnings(
   ];
 }
 
-/** `disabledReason` says why authentication remains off in v3, if it does. */
+/** Returns a warning if authentication remains off in v3. `disabledReason` is set only in that case. */
 export function v3Warnings(
   disabledReason: string | undefined,
   launcher?: Launcher,
@@ -98,8 +100,8 @@ export function v3Warnings(
 }
 
 /**
- * Returns the warnings for an `auth enable` that affects only `api`. Call it before running that
- * command, because afterwards these clients cannot read the v2 roles without credentials.
+ * Returns warnings about the keys that stay unprotected if `auth enable` runs only in `api`. Call
+ * it before that command, because reading the v2 roles requires credentials afterwards.
  */
 export async function openKeyWarnings(
   api: Api,
@@ -129,8 +131,8 @@ export async function openKeyWarnings(
 }
 
 /**
- * Warns that `api` could not be checked. An API that is not served or that requires a user has no
- * unprotected keys, and needs no warning.
+ * Returns a warning that `api` could not be checked for unprotected keys. There is none if `error`
+ * shows that the API is not served or already requires a user.
  */
 function uncheckedWarnings(api: Api, error: unknown): readonly string[] {
   if (isApiMissingError(error) || httpStatusOf(error) === 404) return [];

@@ -32,7 +32,8 @@ export class V2Accounts implements Accounts {
   }
 
   async checkAccess(): Promise<void> {
-    // A member serves accounts from its local store, which is up to date after a quorum read.
+    // A member reads accounts from its local store. A quorum read of any key ensures that this
+    // store is up to date.
     await this.#client.keys
       .get('/_quorum', { ...this.#callOptions, quorum: true })
       .catch((error: unknown) => {
@@ -131,7 +132,7 @@ export class V2Accounts implements Accounts {
     const { auth } = this.#client;
     const currentRoles = await unlessMissing(this, this.rolesOf(user));
     if (kind === 'revoke roles') {
-      // The user root has the role root by definition.
+      // The root user always has the root role.
       const isPermanent = (role: string): boolean => user === rootName && role === rootName;
       const revoked = roles.filter(
         (role) => currentRoles?.includes(role) === true && !isPermanent(role),
@@ -153,8 +154,8 @@ export class V2Accounts implements Accounts {
   }
 
   /**
-   * Revokes the role from all users before deleting it. v3 does this itself, but v2 users would
-   * regain the role as soon as one with the same name is created.
+   * Revokes the role from all users, then deletes it. v3 does this automatically. In v2, the users
+   * would otherwise regain the role as soon as one with the same name is created.
    */
   async #removeRole(role: string): Promise<Outcome> {
     const { auth } = this.#client;
@@ -192,7 +193,7 @@ export class V2Accounts implements Accounts {
   }
 }
 
-/** v2 puts a user or role name in the last segment of the URL path. */
+/** Whether a user or role name is usable in v2, which sends it as the last segment of the URL path. */
 function isValidPathSegment(name: string): boolean {
   return !name.includes('/') && name !== '.' && name !== '..';
 }

@@ -20,7 +20,7 @@ const stateConflicts = [
   failures.rootUserMissing,
 ];
 
-/** Enables authentication. If the user root lacks the role root, grants it first. */
+/** Enables authentication. If the root user does not have the root role, grants it first. */
 export async function enableAuth(caller: Etcd3Caller, callOptions: CallOptions): Promise<void> {
   try {
     await caller.call('authEnable', {}, callOptions);
@@ -69,7 +69,8 @@ export class V3Accounts implements Accounts {
     switch (change.kind) {
       case 'add user':
       case 'set password': {
-        // v2 has already rejected the empty password, which v3 would accept.
+        // The v2 command has already failed because the password is empty. v3 would accept it, so
+        // leave v3 unchanged too.
         if (change.password === '') return unchanged;
         const request = { name: change.user, password: change.password };
         // In v2, adding an existing user changes the password. Do the same in v3 for a user that
@@ -116,8 +117,8 @@ export class V3Accounts implements Accounts {
     } catch (error) {
       if (!isApiMissingError(error)) throw error;
     }
-    // etcd 3.4 has no AuthStatus call. The error that it returns for a login with an empty name
-    // reveals the status.
+    // etcd 3.4 has no AuthStatus call. Log in with an empty name instead: the error shows whether
+    // authentication is enabled.
     try {
       await this.#caller.call('authenticate', {}, this.#callOptions);
     } catch (error) {
@@ -152,7 +153,10 @@ export class V3Accounts implements Accounts {
     );
   }
 
-  /** Returns `change` without any revocation of an access that another range with the same pattern still grants. */
+  /**
+   * Returns a copy of `change` that does not revoke read or write access if another v3 range with
+   * the same v2 pattern still grants it.
+   */
   async preserveRemainingGrants(change: PermissionChange): Promise<PermissionChange> {
     const grants = (await unlessMissing(this, this.grantsOf(change.role))) ?? [];
     const resolveAccess = (access: Grant['access']): boolean | undefined => {
@@ -175,7 +179,8 @@ export class V3Accounts implements Accounts {
     if (currentRoles === undefined) return isGrant ? skipped(`it has no user ${user}`) : unchanged;
     let outcome = unchanged;
     for (const role of roles.filter((name) => currentRoles.includes(name) !== isGrant)) {
-      // As in v2, the user root always keeps the role root, and that role needs no `role add`.
+      // Behave like v2, where the root user cannot lose the root role, and that role exists without
+      // `role add`.
       if (!isGrant && user === rootName && role === rootName) continue;
       if (isGrant && role === rootName) await this.apply({ kind: 'add role', role });
       const result = await this.#applyIgnoringConflict(
@@ -191,14 +196,14 @@ export class V3Accounts implements Accounts {
 
   async #setPermission({ role, pattern, ...requested }: PermissionChange): Promise<Outcome> {
     const [caller, callOptions] = [this.#caller, this.#callOptions];
-    // v3 grants nothing to requests without credentials.
+    // Do not mirror the v2 guest role, because v3 grants nothing to requests without credentials.
     if (role === guestName || pattern === undefined) return unchanged;
     const roleInfo = await unlessMissing(this, caller.call('roleGet', { role }, callOptions));
     const isGrant = requested.read === true || requested.write === true;
     if (roleInfo === undefined) return isGrant ? skipped(`it has no role ${role}`) : unchanged;
     const exactRange = patternToRange(pattern);
-    // "app/" and "/app/" map to the same pattern. A revoke must cover both ranges, but a grant must
-    // not widen the other one.
+    // The v3 prefixes "app/" and "/app/" map to the same v2 pattern. A revocation applies to all
+    // such ranges, but a grant only to the exact one.
     const matching = roleInfo.perm.filter((permission) =>
       isGrant
         ? permission.key === exactRange.key && permission.rangeEnd === exactRange.rangeEnd

@@ -16,8 +16,8 @@ export function errorText(error: unknown): string {
 }
 
 /**
- * Lists why each endpoint did not accept the request, or nothing if `errorText` already gives the
- * reason for all of them. The original etcdctl does not print these reasons.
+ * Returns one line per endpoint with the reason why it did not accept the request. Returns no lines
+ * if they would all repeat `errorText`. The original etcdctl does not print these reasons.
  */
 export function formatEndpointErrors(error: unknown): readonly string[] {
   const reasons = attemptsOf(error).map(({ endpoint, cause }) => {
@@ -33,7 +33,10 @@ function attemptsOf(error: unknown): readonly Attempt[] {
   return (error.details['attempts'] ?? []) as readonly Attempt[];
 }
 
-/** Extracts the message from a status line with the gateway's JSON error. Other text is returned unchanged. */
+/**
+ * Extracts the `message` field from text that contains a JSON error of the v3 gateway. Other text
+ * is returned unchanged.
+ */
 function extractMessage(text: string): string {
   return /"message":"((?:[^"\\]|\\.)*)"/.exec(text)?.[1] ?? text;
 }

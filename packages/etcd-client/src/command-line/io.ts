@@ -1,5 +1,5 @@
-// The I/O interface of the v2 and v3 etcdctl. All strings are raw text, which preserves bytes that
-// are not valid UTF-8.
+// The I/O interface of the v2 and v3 etcdctl. Its strings preserve bytes that are not valid UTF-8
+// (see `decodeRawText`).
 
 /**
  * Size limit for a value, line or transaction on standard input. By default, etcd accepts requests

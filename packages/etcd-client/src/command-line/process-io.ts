@@ -31,7 +31,8 @@ export function createProcessIo({
     stderr,
     runProgram(argv, options) {
       const [name = '', ...rest] = argv;
-      // In the store's image, the entry script is not in the same directory as the programs.
+      // Search this module's directory too, because the store's container image keeps the entry
+      // script apart from the executables.
       const command = resolveProgram(name, dirname(scriptPath), import.meta.dirname);
       return runProgram([...command, ...rest], env, options);
     },
@@ -51,8 +52,8 @@ function runProgram(
   env: NodeJS.ProcessEnv,
   { variables = {}, background = false }: ProgramOptions,
 ): Promise<number> {
-  // Like arguments, variables may contain bytes that Node cannot pass to a child, so set those
-  // through `env`.
+  // Node cannot pass a variable that is not valid UTF-8 to a child process, so set such variables
+  // with the `env` command.
   const rawVariables = Object.entries(variables).filter(([, value]) => hasRawBytes(value));
   const envPrefix =
     rawVariables.length === 0 ? [] : ['env', ...rawVariables.map((variable) => variable.join('='))];

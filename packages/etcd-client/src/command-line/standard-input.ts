@@ -1,5 +1,5 @@
-// Reads standard input, which is a pipe or a terminal. All of a command's reads share one reader,
-// so no input that was typed ahead is lost. A terminal keeps its line editing.
+// Reads standard input from a pipe or a terminal. A command uses one reader for all its prompts, so
+// that input typed ahead is not lost. The terminal's line editing stays enabled.
 import { spawnSync } from 'node:child_process';
 import { describeLimit, decodeRawText } from '@corral/kit';
 import { inputBytesMax } from './io.js';
@@ -80,8 +80,8 @@ export class StandardInput {
   }
 
   /**
-   * Reads the next chunk. Handles termination signals meanwhile, because nothing else would end a
-   * process that is waiting for user input.
+   * Reads the next chunk. If a termination signal arrives meanwhile, restores the terminal's echo
+   * and exits, because nothing else would interrupt the wait for user input.
    */
   async #readChunk(): Promise<Buffer | undefined> {
     const onSignal = (signal: NodeJS.Signals): void => {

@@ -1,6 +1,6 @@
-// Locates the store's executable, which runs the commands that need a member's data files. Only the
-// store knows their format, and it depends on this package, so it is found by name and not
-// imported.
+// Locates the `etcd2` executable, which runs the commands that access a member's data files. Only
+// the store's package knows their format. It cannot be imported here, because it depends on this
+// package.
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { errorMessage } from '@corral/kit';
@@ -14,9 +14,9 @@ export function formatStartError(task: string, error: unknown): string {
 }
 
 /**
- * Returns the command that starts the program `name`. The store's executable is searched in `dirs`,
- * either under its name or as the `.mjs` file that the npm package and the images contain. Other
- * programs, and a store installed elsewhere, are left to the PATH lookup.
+ * Returns the argv prefix that starts the program `name`. Looks for `etcd2` in `dirs`, either as an
+ * executable or as the `.mjs` file that the npm package and the images contain. If it is not there,
+ * or for any other program, returns the bare name for a PATH lookup.
  */
 export function resolveProgram(
   name: string,

@@ -9,7 +9,7 @@ import { EtcdctlExit, otherApiOptions, rejectArgs, formatServerError } from './c
 import type { CommandContext } from './context.js';
 import { splitUser } from '../command-line/connection.js';
 
-/** `both` is set when ETCDCTL_API does not select an API. */
+/** `bothApis` applies changes to the v2 and v3 APIs. It is undefined if ETCDCTL_API selects one API. */
 type AuthContext = CommandContext & { readonly both: BothAccounts | undefined };
 
 export async function runAuth(baseContext: CommandContext): Promise<number> {
@@ -85,7 +85,8 @@ async function runUser(context: AuthContext, command: string): Promise<void> {
     }
     case 'get': {
       const roles = (await both?.rolesOf(name)) ?? (await auth.user(name, callOptions())).roles;
-      // Print one extra space per role. This is a bug in etcdctl that scripts have come to expect.
+      // The original etcdctl prints one extra space per role. Keep this bug, because scripts have
+      // come to expect it.
       stdout(`User: ${name}\nRoles: ${' '.repeat(roles.length)}${roles.join(' ')}\n`);
       return;
     }
@@ -172,8 +173,8 @@ function renderRole(name: string, { read, write }: Permissions): string {
 }
 
 /**
- * Also accepts a comma-separated list, as the 2.3 guide shows it. The original etcdctl treats "a,b"
- * as one role.
+ * Reads the --roles flag. Splits each value at commas, as the etcd 2.3 guide suggests, although the
+ * original etcdctl treats "a,b" as one role.
  */
 function parseRolesFlag({ parsed }: CommandContext): readonly string[] {
   const values = parsed.flags.get('roles') ?? [];

@@ -5,7 +5,10 @@
 export type Flag = {
   /** The full name, followed by its short forms. */
   readonly names: readonly string[];
-  /** Absent for a boolean flag. `text` is the placeholder that help shows, such as "value". */
+  /**
+   * Describes the flag's value, and is absent for a boolean flag. Help shows `text` as the
+   * placeholder, and also shows `defaultValue`. `many` makes the flag repeatable.
+   */
   readonly value?: { readonly text: string; readonly fallback?: string; readonly many?: true };
   readonly usage: string;
 };

@@ -11,7 +11,7 @@ import { EtcdctlExit } from './context.js';
 
 type Environment = Io['environment'];
 
-/** Rejects with `EtcdctlExit` if the SRV lookup fails. */
+/** Rejects with `EtcdctlExitError` if the SRV lookup fails. */
 export async function readEndpoints(parsed: ParsedCommandLine, io: Io): Promise<readonly string[]> {
   const domain = readSetting(parsed, io.environment, 'discovery-srv');
   if (domain !== undefined) {
@@ -20,7 +20,7 @@ export async function readEndpoints(parsed: ParsedCommandLine, io: Io): Promise<
     });
   }
   const sources = ['endpoints', 'endpoint', 'peers'];
-  // An ETCDCTL_ENDPOINTS that Corral set is overridden by any of these flags, not only by --endpoints.
+  // If Corral set ETCDCTL_ENDPOINTS, let all three flags override it. Normally, only --endpoints does.
   if (isSetByCorral('ETCDCTL_ENDPOINTS', io.environment)) {
     const flagValue = sources.map((name) => readSetting(parsed, {}, name)).find(Boolean);
     if (flagValue !== undefined) return parseEndpointList(flagValue);
@@ -30,7 +30,7 @@ export async function readEndpoints(parsed: ParsedCommandLine, io: Io): Promise<
   return parseEndpointList(text);
 }
 
-/** Reads the CA bundle and the client's key pair. Throws `EtcdctlExit` with Go's message for a bad file. */
+/** Reads the CA bundle and the client's key pair. Throws `EtcdctlExitError` with Go's message for a bad file. */
 export function readTls(parsed: ParsedCommandLine, environment: Environment): ClientTls {
   const file = (name: string): string | undefined =>
     readSetting(parsed, environment, `${name}-file`);

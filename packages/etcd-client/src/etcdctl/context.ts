@@ -1,4 +1,4 @@
-// The context that etcdctl commands receive, and the error with which they exit.
+// The context that etcdctl commands receive, and the error that they throw to exit with a message.
 import { CodedError } from '@corral/kit';
 import type { ClientError } from '../errors.js';
 import type { EtcdClient } from '../etcd-client.js';
@@ -16,8 +16,8 @@ export type CommandContext = Io & {
   /** The value of --total-timeout. */
   readonly timeoutMs: number;
   /**
-   * Returns call options with the remainder of --total-timeout, which starts at the first call.
-   * Watches must not use them.
+   * Returns call options whose timeout is what remains of --total-timeout. That timer starts with
+   * the first call. Watches must not use these options.
    */
   readonly callOptions: () => CallOptions;
   /** Prints `text` if --debug is set. */

@@ -8,9 +8,9 @@ import { EtcdctlExit } from './context.js';
 import type { CommandContext } from './context.js';
 
 /**
- * Runs until the signal aborts (exit code 0), the watch fails, or the program cannot be started
- * (exit code 1). With `--after-index N` it starts at N + 1, as `watch` does. etcdctl 2.3 started
- * one index later (#5741).
+ * Runs until it is interrupted (exit code 0), the watch fails, or the program cannot be started
+ * (exit code 1). `--after-index N` starts at index N + 1, as in `watch`. etcdctl 2.3 started at N +
+ * 2 (#5741).
  */
 export async function runExecWatch(context: CommandContext): Promise<number> {
   const { parsed, client, signal } = context;

@@ -1,7 +1,8 @@
-// Parses the v2 etcdctl command line: global flags, a command of one or two words, and the
-// command's flags and arguments. A flag takes one or two dashes, and its value as "--f v" or
-// "--f=v". A boolean flag takes no value, or "=false". A command's flags may also follow its
-// arguments ("set /a 1 --ttl 60"), and "--" ends them (etcdctl 2.3, README).
+// Parses the v2 etcdctl command line: global flags, then a command of one or two words, then the
+// command's flags and arguments. The rules follow the README of etcdctl 2.3:
+// - A flag has one or two dashes, and takes its value as "--f v" or "--f=v".
+// - A boolean flag takes no value, or "=false".
+// - A command's flags may also follow its arguments ("set /a 1 --ttl 60"). "--" ends the flags.
 import { CodedError, parseGoBoolean } from '@corral/kit';
 import { commands, globalFlags, groups } from './command-table.js';
 import type { Flag } from './command-table.js';
@@ -25,8 +26,8 @@ const v3CredentialFlags: readonly Flag[] = ['user', 'password'].map((name) => {
 });
 
 /**
- * Throws an `EtcdctlUsageError` with the message to print. With `mayUseBothApis`, the v3 credential
- * flags are accepted too.
+ * Parses the command line, or throws an `EtcdctlUsageError` with the message to print. With
+ * `mayUseBothApis`, also accepts the v3 flags --user and --password.
  */
 export function parseCommandLine(
   args: readonly string[],
@@ -57,8 +58,9 @@ export function parseCommandLine(
 }
 
 /**
- * Reads the flags of `command`, which may be mixed with its first `positionalsMax` arguments.
- * Without `command`, reads the global flags that precede it.
+ * Separates flags from positional arguments. Flags may be mixed with the first `positionalsMax`
+ * arguments of `command`. If `command` is undefined, reads only the global flags before the command
+ * name.
  */
 function readFlags(
   args: readonly string[],

@@ -95,8 +95,8 @@ function usesBothApis({ mayUseBothApis, outputFormat, parsed }: CommandContext):
 }
 
 /**
- * A key that does not exist in v2, or that this user may not read there, may exist in v3. Resolves
- * to true if it was printed from v3.
+ * Handles a v2 `get` that failed because the key is missing or access was denied, by looking for
+ * the key in v3. Resolves to true if it was found there and printed.
  */
 async function tryPrintFromV3(context: CommandContext, error: unknown): Promise<boolean> {
   if (!usesBothApis(context) || !(error instanceof EtcdApiError)) return false;
@@ -124,8 +124,8 @@ async function remove(context: CommandContext, key: string): Promise<number> {
 }
 
 /**
- * Watches both APIs, each as its own etcdctl would. v3 changes are printed as they arrive, and the
- * first v2 change ends the command. If one API rejects the user, the other is still watched.
+ * Watches a key in both APIs. Prints v3 changes as they arrive, and exits after the first v2
+ * change, as the respective etcdctl would. If one API rejects the user, the other is still watched.
  */
 async function watchBoth(context: CommandContext, key: string): Promise<number> {
   const { watchV3 } = await import('./v3-keys.js');
@@ -186,7 +186,7 @@ function print(
   return 0;
 }
 
-/** Returns the second argument or, without one, standard input unchanged. */
+/** Returns the value to write: the second argument or, if there is none, all of standard input. */
 async function readValue({ parsed, readInput }: CommandContext): Promise<string> {
   const [, arg] = parsed.args;
   if (arg !== undefined) return arg;

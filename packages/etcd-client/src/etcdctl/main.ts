@@ -16,8 +16,8 @@ const processIo = createProcessIo(process);
 
 const selectedApi = process.env['ETCDCTL_API'] || undefined;
 /**
- * Caches passwords by prompt, because a command that finds no v2 API runs again with v3 and must
- * not prompt twice.
+ * Passwords that the user has entered, by prompt. If the server lacks the v2 API, the command runs
+ * again with v3 and must not prompt twice.
  */
 const passwords = new Map<string, Promise<string>>();
 

@@ -85,7 +85,7 @@ async function listMembers({
   return 0;
 }
 
-/** Throws `EtcdctlExit` if no member has this ID, with a hint if `id` is a member's name. */
+/** Throws `EtcdctlExitError` if no member has this ID, with a hint if `id` is a member's name. */
 async function requireMember({ client, callOptions }: CommandContext, id: string): Promise<void> {
   const members = await client.members.list(callOptions());
   if (members.some((member) => member.id === id)) return;
@@ -165,10 +165,10 @@ async function checkMember(
 }
 
 /**
- * Returns the ID of another member that responds at this member's client URL while nothing listens
- * at its peer URLs. Behind a shared address, such as a load balancer, any member may respond for
- * the others. Only a refused connection counts as down, because a live peer may reject a client's
- * TLS handshake or be unreachable from here.
+ * Detects a dead member that only looks healthy because another member responds at its client URL,
+ * as happens behind a load balancer. Returns the ID of that other member. A member counts as dead
+ * only if all its peer URLs refuse connections, because a live one may reject our TLS handshake or
+ * be unreachable from here.
  */
 async function findSubstituteResponder(
   { id, peerUrls }: MemberInfo,

@@ -19,7 +19,10 @@ export function renderResponse(
   }
 }
 
-/** Renders the node's value, which is an empty line after an expiry. For a delete, renders the previous value. */
+/**
+ * Renders the node's value, or the previous value for a delete. An expired key has no value and
+ * gives an empty line.
+ */
 export function renderSimple(response: KeyResponse): string {
   const { action, node, prevNode } = response;
   if (node.dir) return '';

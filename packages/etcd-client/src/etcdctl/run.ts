@@ -23,7 +23,10 @@ import type { CommandContext } from './context.js';
 import { isUnavailable, lacksV2, unavailableText } from './unavailable.js';
 import { noSuchTopicError, requestedHelp } from './requested-help.js';
 
-/** Thrown when a command finds that the cluster has no v2 API, before it has sent a request of its own. */
+/**
+ * Thrown if the initial endpoint sync finds that the cluster has no v2 API. The command itself has
+ * sent nothing at that point.
+ */
 class MissingV2Exit extends EtcdctlExit {}
 
 /**
@@ -125,8 +128,8 @@ async function runCommand(context: CommandContext): Promise<number> {
 const backupFlags = ['data-dir', 'wal-dir', 'backup-dir', 'backup-wal-dir'];
 
 /**
- * Copies a member's data directory without contacting any member. Exits with 0, or with 1 and an
- * error on standard error.
+ * Backs up a member's data directory by running `etcd2 backup`, which contacts no member. Returns
+ * exit code 0 or 1. Errors go to standard error.
  */
 async function runBackup({ parsed, runProgram }: CommandContext): Promise<number> {
   const flags = backupFlags.flatMap((name) => {

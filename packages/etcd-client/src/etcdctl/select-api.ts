@@ -13,15 +13,17 @@ import { requestedHelp } from './requested-help.js';
 export type Api = '2' | '3';
 
 /**
- * Selects the API by the command (`ls` is v2, `put` is v3). For a command that both APIs have,
- * `variable` (the value of ETCDCTL_API) decides. If it is unset, the flags and arguments decide
- * (`get --prefix a` and `get a b` are v3), and the default is v2.
+ * Selects the API for a command line. The first rule that applies decides:
+ * 1. The command, if only one API has it (`ls` is v2, `put` is v3).
+ * 2. `variable`, which is the value of ETCDCTL_API.
+ * 3. The flags and arguments (`get --prefix a` and `get a b` are v3).
+ * 4. The default is v2.
  */
 export function selectApi(argv: readonly string[], variable?: string): Api {
   const args = argv[0] === 'help' ? argv.slice(1) : argv;
   if (variable === undefined) {
-    // Either API's credential flags are accepted, so they decide only if the rest of the line fits
-    // both APIs.
+    // First match with the credential flags of both APIs allowed. Those flags select the API only
+    // if the rest of the command line is valid in both.
     const [fitsV2, fitsV3] = [matchV2(args, true) === 'all', isValidV3Command(args)];
     if (fitsV2 !== fitsV3) return fitsV2 ? '2' : '3';
   }
@@ -32,18 +34,15 @@ export function selectApi(argv: readonly string[], variable?: string): Api {
 }
 
 /**
- * Whether the command line is also valid in v3 and targets the same cluster there. v3 reads neither
- * ETCDCTL_ENDPOINT nor ETCDCTL_PEERS.
+ * Whether a v2 command line can be rerun with v3. It must be valid there and target the same
+ * cluster, which is not the case with ETCDCTL_ENDPOINT or ETCDCTL_PEERS, because v3 ignores them.
  */
 export function canFallBackToV3(args: readonly string[], environment: Io['environment']): boolean {
   const v2OnlyVariables = [environment['ETCDCTL_ENDPOINT'], environment['ETCDCTL_PEERS']];
   return !v2OnlyVariables.some(Boolean) && matchV3(args, true) === 'all';
 }
 
-/**
- * Whether etcdctl handles the command without a cluster, as it does for help, the version and
- * commands on files.
- */
+/** Whether the command runs without a cluster, as help, version and the commands on local files do. */
 export function needsNoStore(args: readonly string[], api: Api): boolean {
   try {
     if (api === '2') {
@@ -76,7 +75,8 @@ function matchV2(args: readonly string[], mayUseBothApis = false): Match {
     const parsed = parseCommandLine(args, mayUseBothApis);
     if (!hasCommand(parsed.command)) return 'no';
     const argsMax = commands[parsed.command]?.argsUsage.match(/[<[]/g)?.length ?? 0;
-    // After a key, v2 treats an unknown flag as another argument. Nothing after "--" is a flag.
+    // The v2 parser treats an unknown flag after the key as an argument, so look for such flags
+    // among the arguments. Skip those after "--", which are never flags.
     const literalArgCount = args.includes('--') ? args.length - args.indexOf('--') - 1 : 0;
     const mayBeFlags = parsed.args.slice(0, parsed.args.length - literalArgCount);
     const looksLikeV3 =

@@ -1,4 +1,5 @@
-// The v3 half of `get` and `watch`, which cover the keys of both APIs while ETCDCTL_API is unset.
+// Runs `get` and `watch` against the v3 API. While ETCDCTL_API is unset, these v2 commands cover v3
+// keys too.
 import { failures } from '@corral/etcd3';
 import { isApiMissingError, reportsV3 } from '../both-apis/api-detection.js';
 import { toByteString } from '../command-line/bytes.js';
@@ -36,7 +37,7 @@ export async function printFromV3(
     if (keyValue !== undefined) print(formatKeyValue(keyValue));
     return keyValue !== undefined;
   } catch (error) {
-    // v2 scripts run without v3 credentials and match on the v2 error text, so include it.
+    // Scripts written for v2 have no v3 credentials and look for the v2 error text, so print that too.
     const isDenied = accessFailures.some((failure) => isEtcd3Failure(error, failure));
     const v2Detail = isDenied ? `In the v2 API: ${v2Error.message} [${v2Error.index}]\n` : '';
     throw new EtcdctlExit(4, `Error:  v3 API: ${errorText(error)}\n${v2Detail}`);

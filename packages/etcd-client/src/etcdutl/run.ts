@@ -44,7 +44,7 @@ export async function runEtcdutl(argv: readonly string[], io: Output): Promise<n
     await run(name, rest, io);
     return 0;
   } catch (error) {
-    // An `Exit` has no message if the reason was already printed.
+    // An `ExitError` with an empty message means that the reason was already printed.
     const reason = error instanceof Exit ? error.message : errorMessage(error);
     if (reason !== '') io.stderr(`Error: ${reason}\n`);
     if (error instanceof UsageExit) {

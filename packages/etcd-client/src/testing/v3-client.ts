@@ -27,7 +27,7 @@ export class V3Client implements Disposable {
 
   constructor(target: string | ClientHttp2Session) {
     this.#session = typeof target === 'string' ? connect(target) : target;
-    // Session errors are also reported on the streams.
+    // Ignore session errors, because each stream reports them too.
     this.#session.on('error', () => undefined);
   }
 

@@ -1,6 +1,6 @@
-// Calls etcd's v3 API through its JSON gateway, which also works through proxies. Failover and
-// unknown outcomes are handled by `EtcdSender`. The caller logs in again when its token has
-// expired.
+// Calls etcd's v3 API through its JSON gateway, which also works through proxies. `EtcdSender`
+// handles failover and unknown outcomes. If the auth token has expired, `Etcd3Caller` logs in
+// again.
 import { failures, readJson, readJsonResult, rpcs, writeJson } from '@corral/etcd3';
 import type { MessageOf, Rpc, RpcName, Sparse } from '@corral/etcd3';
 import { parseJson } from '../responses.js';
@@ -46,8 +46,8 @@ export class Etcd3Caller {
   readonly #login: Login | undefined;
 
   constructor({ username = '', password = '', rounds, ...options }: Etcd3Options) {
-    // With auth enabled, etcd identifies clients by their certificates over gRPC, but not at its
-    // gateway.
+    // Use gRPC if there is a client certificate. etcd derives the user from the certificate only
+    // over gRPC, and not at its JSON gateway.
     const hasCertificate = options.cert !== undefined;
     this.#connections = hasCertificate ? new GrpcConnections(options) : new Connections(options);
     const roundsOption = rounds === undefined ? {} : { rounds };
@@ -86,10 +86,12 @@ export class Etcd3Caller {
   }
 
   /**
-   * Throws an `Etcd3ApiError` if the cluster rejects the call. Throws a `ClientError` with
-   * E_NO_ENDPOINT if no endpoint accepted it, or with E_UNKNOWN_OUTCOME if a write may have been
-   * applied. `options.repeats` marks this request as safe to retry even though the RPC generally is
-   * not.
+   * Makes a call with a single response. Throws an `Etcd3ApiError` if the cluster rejects it.
+   * Throws a `ClientError` with E_NO_ENDPOINT if no endpoint accepted it, or with E_UNKNOWN_OUTCOME
+   * if a write may have been applied.
+   *
+   * `options.repeats` overrides whether the request is treated as idempotent, and therefore safe to
+   * retry.
    */
   async call<Name extends RpcName>(
     name: Name,
@@ -116,7 +118,8 @@ export class Etcd3Caller {
     // etcd 3.4 serves this call at a different path.
     if (name === 'hashKv' && isUnknownPath(response)) response = await send('/v3/maintenance/hash');
     if (response.status === 429) {
-      // The gateway knows only the size of the JSON, and its limit applies to the encoded message.
+      // The gateway's "too large" error reports the size of the JSON, but the limit applies to the
+      // protobuf encoding. Substitute that size.
       const size = (): string => String(rpc.request.encode(request).length);
       response = { ...response, body: response.body.replace(/(?<=larger than max \()\d+/, size) };
     }
@@ -206,8 +209,8 @@ export class Etcd3Caller {
 }
 
 /**
- * Matches an escaped raw byte (invalid UTF-8) in a text field, which the server's JSON decoder
- * would turn into U+FFFD.
+ * Matches the JSON escape of a byte that is not valid UTF-8. The server's JSON decoder would
+ * replace it with U+FFFD.
  */
 const rawBytePattern = /(?<!\\)(?:\\\\)*\\udc[89a-f]/;
 
@@ -221,7 +224,7 @@ function authorizationHeader(token: string | undefined): Readonly<Record<string,
   return token === undefined ? {} : { Authorization: token };
 }
 
-/** A request whose token was rejected was not executed, so it can be sent again. */
+/** Whether the server rejected the auth token. It has then not executed the request, so a retry is safe. */
 function isTokenRejected({ status, body }: EndpointResponse): boolean {
   if (status !== 400 && status !== 401) return false;
   const message = parseJson(body)?.['message'];
@@ -260,9 +263,9 @@ function decodeStreamLine<T extends object>(
 }
 
 /**
- * Converts an error response. A 4xx status means that a write was rejected before it reached the
- * log. The write may still be applied if the server gave up waiting (408, or 499 since etcd 3.6) or
- * failed (grpc-gateway, HTTPStatusFromCode).
+ * Converts an error response to an error. For a write, most 4xx statuses mean that it was rejected
+ * before it reached the Raft log. Its outcome is unknown if the server failed (5xx) or gave up
+ * waiting (408, or 499 since etcd 3.6). See HTTPStatusFromCode in grpc-gateway.
  */
 function toCallError({ status, body, endpoint }: EndpointResponse, isRead: boolean): Error {
   const json = parseJson(body);

@@ -23,17 +23,14 @@ export function isEtcd3Failure(
   return error instanceof Etcd3ApiError && error.message === failure.message;
 }
 
-/** The error messages that mean that logging in again will yield a valid token. */
+/** The errors of a request whose token is missing or out of date. Logging in again fixes them. */
 export const staleTokenMessages: readonly string[] = [
   failures.invalidAuthToken.message,
   failures.emptyUserName.message,
   failures.oldAuthRevision.message,
 ];
 
-/**
- * The error for a write to which the server responded with `message` in place of a result. The
- * write may still be applied.
- */
+/** Creates the error for a write that the server reported as failed, with `message`, but may still apply. */
 export function unknownOutcomeError(
   endpoint: string,
   status: number,

@@ -1,4 +1,4 @@
-// The v3 client that applications use, with one instance per cluster.
+// The client for etcd's v3 API. An application creates one instance per cluster.
 import type { RpcName } from '@corral/etcd3';
 import { toByteString, toKeyValue, toOptionalKeyValue, toKeyRange } from './bytes.js';
 import type { Bytes, KeyValue, Range } from './bytes.js';
@@ -30,7 +30,10 @@ export type ListOptions = ReadOptions & {
   readonly sortBy?: 'key' | 'version' | 'createRevision' | 'modRevision' | 'value';
 };
 
-/** A result plus the store revision (for a write, the revision that it created) and the endpoint that responded. */
+/**
+ * A result, together with the endpoint that responded and the store revision. For a write, that is
+ * the revision that it created.
+ */
 export type WithMetadata<Result> = Result & {
   readonly revision: number;
   readonly endpoint: string;
@@ -70,14 +73,14 @@ export class Etcd3Client implements AsyncDisposable {
   async list(range: Range, options: ListOptions = {}): Promise<WithMetadata<ListResult>> {
     const { revision, serializable, limit, sortBy = 'key', ...callOptions } = options;
     const sortTarget = sortTargets.indexOf(sortBy);
-    // Without a sort order, etcd applies the limit before it sorts.
+    // Set an explicit sort order, because etcd otherwise applies the limit before it sorts.
     const sortOrder = sortTarget === 0 ? 0 : ascending;
     const request = { ...toKeyRange(range), revision, serializable, limit, sortTarget, sortOrder };
     const response = await this.#caller.call('range', request, callOptions);
     return withMetadata(response, { kvs: response.kvs.map(toKeyValue), count: response.count });
   }
 
-  /** Without `lease`, the key is permanent, even if it had a lease before. */
+  /** Writes a key. Without the `lease` option, the key never expires, even if it had a lease before. */
   async put(
     key: Bytes,
     value: Bytes,

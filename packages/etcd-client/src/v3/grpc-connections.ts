@@ -1,6 +1,6 @@
-// A transport that sends JSON gateway requests as gRPC. With auth enabled, etcd's gateway rejects a
-// client whose certificate has a common name, because the gateway cannot use that name as the user.
-// Over gRPC, etcd does use it.
+// A transport that translates requests for the JSON gateway into gRPC calls. Clients with a
+// certificate need it: with auth enabled, etcd takes the user from the certificate's common name
+// only over gRPC, and its gateway rejects such certificates.
 import type { ClientHttp2Session, ClientHttp2Stream, IncomingHttpHeaders } from 'node:http2';
 import { Readable } from 'node:stream';
 import { connect as connectTls } from 'node:tls';
@@ -144,7 +144,7 @@ export class GrpcConnections implements Exchange {
   }
 
   /**
-   * References the session only while it has calls in flight, so that an idle connection does not
+   * Keeps the session ref'd only while it has calls in flight, so that an idle connection does not
    * keep the process alive.
    */
   #refWhileActive(session: ClientHttp2Session, stream: ClientHttp2Stream): void {
@@ -206,7 +206,7 @@ export class GrpcConnections implements Exchange {
         // Import lazily, because most clients do not need HTTP/2 and loading it slows their startup.
         void import('node:http2').then(({ connect }) => {
           const session = connect(endpoint, { createConnection: () => socket });
-          // Session errors are also reported on the streams.
+          // Ignore session errors, because each stream reports them too.
           session.on('error', () => undefined);
           resolve(session);
         });
@@ -232,9 +232,9 @@ function toGrpcMetadata({ headers = {} }: HttpRequest): Record<string, string> {
 type GatewayResponse = Extract<OpenResult, { ok: true }>['response'];
 
 /**
- * Converts a gRPC response into the response that the gateway would send. The status of a unary
- * call is final only after the body has been read, whereas a stream has its status immediately.
- * Rejects if the stream closes before any response.
+ * Converts a gRPC response into the HTTP response that the gateway would send. For a unary call,
+ * `statusCode` is final only after the body has been read. For a streaming call, it is final
+ * immediately. Rejects if the stream closes before any response.
  */
 function toGatewayResponse(stream: ClientHttp2Stream, rpc: AnyRpc): Promise<GatewayResponse> {
   return new Promise((resolve, reject) => {

@@ -27,17 +27,16 @@ export class Lease implements AsyncDisposable {
     signal?: AbortSignal,
   ): Promise<Lease> {
     const sentAt = caller.clock.now();
-    // A retry is safe, because a duplicate lease that nobody knows about guards nothing and expires
-    // on its own.
+    // A retry is safe. At worst it creates a second lease, which has no keys and expires on its own.
     const callOptions = { signal, repeats: true };
     const { id, ttl } = await caller.call('leaseGrant', { ttl: ttlSeconds }, callOptions);
     return new Lease(caller, id, ttl, sentAt);
   }
 
   /**
-   * Aborts as soon as the lease may have expired, either because the cluster says so or because no
-   * renewal succeeded for `ttl` seconds. Another client may then hold whatever the lease guards.
-   * Also aborts when the client closes, which stops the renewals.
+   * Aborts as soon as the lease may have expired: the cluster reports it as gone, or no renewal has
+   * succeeded for `ttl` seconds. Another client may then hold whatever the lease guards. Also
+   * aborts when the client closes, which stops the renewals.
    */
   get lost(): AbortSignal {
     return this.#lost.signal;
@@ -60,7 +59,7 @@ export class Lease implements AsyncDisposable {
     return this.revoke();
   }
 
-  /** `renewedAt` is the time just before the last successful grant or renewal was sent. */
+  /** Renews the lease three times per TTL. `renewedAt` is when the last successful grant or renewal was sent. */
   async #keepAlive(renewedAt: number): Promise<void> {
     const { clock } = this.#caller;
     using renewals = this.#renewals;

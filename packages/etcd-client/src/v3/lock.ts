@@ -16,8 +16,8 @@ export type QueueEntry = {
 const latestFirst = { sortTarget: 2, sortOrder: 2 };
 
 /**
- * Puts a key with `value` into the queue `name`, and resolves when that key is the oldest. A caller
- * that gives up early must delete the key or revoke the lease.
+ * Joins the queue for the lock `name` by creating a key with `value`, and resolves once that key is
+ * the oldest. A caller that gives up early must delete the key or revoke the lease.
  */
 export async function enqueueAndWait(
   caller: Etcd3Caller,
@@ -40,8 +40,8 @@ export async function enqueueAndWait(
   const enqueued = await caller.call('txn', enqueueRequest, { signal, repeats: true });
   const existingKey = enqueued.responses[0]?.responseRange?.kvs[0];
   const createRevision = existingKey?.createRevision ?? enqueued.header?.revision ?? 0;
-  // Read this contender's key along with its predecessor. The key vanishes with its lease and
-  // anyone can delete it, in which case another contender holds the lock.
+  // Read our own key along with its predecessor, to check that it still exists. If its lease
+  // expired or someone deleted it, an empty queue would not mean that we hold the lock.
   const predecessorRequest = {
     ...range,
     maxCreateRevision: createRevision,

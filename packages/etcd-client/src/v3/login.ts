@@ -1,5 +1,5 @@
-// The login that all calls of a client share. If one call gives up waiting, the login continues for
-// the others.
+// Obtains the auth token that all calls of a client share. If one call times out or aborts while it
+// waits, the login continues for the others.
 import { PollTimeoutError, poll } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import { ClientError } from '../errors.js';
@@ -19,7 +19,10 @@ export class Login {
     this.#authenticate = authenticate;
   }
 
-  /** Rejects with `ClientError` E_NO_ENDPOINT on timeout, or with the signal's reason if it aborts. */
+  /**
+   * Returns the token, and logs in first if necessary. Rejects with `ClientError` E_NO_ENDPOINT on
+   * timeout, or with the signal's reason if it aborts.
+   */
   async token(signal?: AbortSignal, timeoutMs = Infinity): Promise<string | undefined> {
     if (this.#result !== undefined) return this.#result.token;
     signal?.throwIfAborted();

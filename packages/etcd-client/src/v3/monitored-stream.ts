@@ -3,10 +3,10 @@ import type { RpcName } from '@corral/etcd3';
 import { ClientError } from '../errors.js';
 import type { Etcd3Caller, RequestOf, ResponseOf } from './caller.js';
 
-/** A member that is silent for this long is probed, and has the same time to respond to the probe. */
+/** After this long without a message, the member is probed. It has the same time again to respond to the probe. */
 const silenceMs = 2_000;
 
-/** Throws the same errors as `Etcd3Caller.stream`. */
+/** Like `Etcd3Caller.stream`, but also throws E_NO_ENDPOINT if the member stops responding. */
 export async function* monitoredStream<Name extends RpcName>(
   caller: Etcd3Caller,
   endpoint: string,

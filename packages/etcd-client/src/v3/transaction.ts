@@ -22,7 +22,7 @@ export type Operation =
   | (Change & { readonly put: Bytes; readonly value: Bytes; readonly lease?: bigint })
   | (Change & { readonly delete: Range });
 
-/** With `previous`, the result includes the previous key-value pairs. */
+/** Set `previous` to get the replaced or deleted key-value pairs in the result. */
 type Change = { readonly previous?: boolean };
 
 export type Transaction = {
@@ -33,7 +33,10 @@ export type Transaction = {
 };
 
 export type OperationResult = {
-  /** The keys that a `get` found, or the previous keys of a put or delete with `previous`. */
+  /**
+   * For a `get`, the keys that it found. For a put or delete that sets `previous`, the keys as they
+   * were before.
+   */
   readonly kvs: readonly KeyValue[];
 };
 
@@ -41,7 +44,10 @@ const operators = ['=', '>', '<', '!='] as const;
 const compareTargets = ['value', 'version', 'createRevision', 'modRevision', 'lease'] as const;
 const kinds = ['get', 'put', 'delete'] as const;
 
-/** Throws a `TypeError` for a malformed condition or operation, because not every caller is type-checked. */
+/**
+ * Converts a transaction to a request. Throws a `TypeError` for a malformed condition or operation,
+ * because JavaScript callers are not type-checked.
+ */
 export function toTxnRequest(transaction: Transaction): RequestOf<'txn'> {
   validateFields('a transaction', transaction, ['if', 'then', 'else']);
   return {
@@ -83,7 +89,10 @@ function toRequestOp(operation: Operation): NonNullable<RequestOf<'txn'>['succes
   return { requestPut: { key: toByteString(put), value: toByteString(value), lease, prevKv } };
 }
 
-/** Throws unless `value` has only allowed fields, and exactly one of those in `oneOf`. */
+/**
+ * Throws if `value` has a field that is not in `allowed`. If `oneOf` is given, `value` must also
+ * have exactly one of those fields.
+ */
 function validateFields(
   label: string,
   value: object,

@@ -45,9 +45,10 @@ export async function* watchRange(
 }
 
 /**
- * Yields the watch responses that contain events and, with `progressNotify`, also the empty ones.
- * Throws an `Etcd3ApiError` if the cluster cancels the watch, usually because the requested
- * revision has been compacted. `onStarted` receives the revision after which the watch starts.
+ * Yields each watch response that contains events. With `progressNotify`, also yields progress
+ * notifications. Calls `onStarted` with the last revision before the watch starts. Throws an
+ * `Etcd3ApiError` if the cluster cancels the watch, usually because the requested revision has been
+ * compacted.
  */
 export async function* watchResponses(
   caller: Etcd3Caller,
@@ -64,8 +65,8 @@ export async function* watchResponses(
   let rewind = startRevision === 0 && request.progressNotify === true ? 1 : 0;
   if (startRevision === 0) {
     const { key, rangeEnd } = request;
-    // Use a linearizable read. A lagging member would report an old revision, and past changes
-    // would be reported as new.
+    // Get the current revision with a linearizable read. A lagging member would return an old
+    // revision, and the watch would then report past changes as new.
     const pendingRead = caller.call('range', { key, rangeEnd, countOnly: true }, { signal });
     const current = await pendingRead.catch((error: unknown) => {
       if (!isAborted()) throw error;
@@ -80,7 +81,8 @@ export async function* watchResponses(
   const retryBackoff = backoff({ firstMs: 10, maxMs: 1_000 });
   while (!isAborted()) {
     const [endpoint = ''] = caller.endpoints.list();
-    // Progress notifications keep a quiet watch from falling behind the compacted revision.
+    // Always request progress notifications. They advance the resume revision while no events
+    // arrive, so that it is not compacted away.
     const createRequest = {
       ...request,
       startRevision: startRevision - rewind,
@@ -150,8 +152,8 @@ function isTransient(error: unknown): boolean {
 }
 
 /**
- * Whether the token became invalid during the watch. The message comes from a rejected call or is
- * part of a cancel reason.
+ * Whether the auth token became invalid during the watch. Matches a substring, because the message
+ * may be embedded in the reason for a canceled watch.
  */
 function isStaleTokenError(error: unknown): boolean {
   return (

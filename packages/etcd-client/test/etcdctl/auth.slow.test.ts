@@ -1,5 +1,5 @@
-// Tests password prompts, and the auth, user and role commands where ours deliberately improves on
-// etcd's etcdctl. The behavior that both share is recorded in golden/auth.txt.
+// Tests password prompts, and the places where Corral's auth, user and role commands deliberately
+// improve on the original etcdctl. The behavior that both share is recorded in golden/auth.txt.
 import { once } from 'node:events';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { runOurs, startEtcdctl } from '../support/etcdctl.js';

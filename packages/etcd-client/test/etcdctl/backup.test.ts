@@ -1,4 +1,4 @@
-// Tests the arguments that `backup` passes to the store's executable, and how it handles the result.
+// Tests the arguments that `backup` passes to the `etcd2` executable, and how it handles the result.
 import { expect, it } from 'vitest';
 import { runOurs } from '../support/etcdctl.js';
 

@@ -1,10 +1,12 @@
 // Golden tests. golden/*.txt holds command lines with the standard output, standard error and exit
-// code of the real etcdctl 3.4. Our etcdctl is checked against them using our server and, if
-// installed, the real etcd. The real etcdctl, if installed, is checked using our server. A
-// recording that the real etcd and etcdctl would not produce fails one of these checks.
+// code of the real etcdctl 3.4. The recordings are checked in three combinations, as far as the
+// real programs are installed:
+// - our etcdctl against our server
+// - our etcdctl against the real etcd
+// - the real etcdctl against our server
 //
-// To record again (review the result):
-//   UPDATE_GOLDENS=1 npx vitest run packages/etcd-client/test/etcdctl/golden
+// A wrong recording therefore fails at least one of them. To record again (review the result):
+// UPDATE_GOLDENS=1 npx vitest run packages/etcd-client/test/etcdctl/golden
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
@@ -36,7 +38,8 @@ function maskVolatile(
       .replaceAll(server?.clientUrl ?? '-', 'URL')
       .replaceAll(server?.clientUrl.replace('http://', '') ?? '-', 'HOST')
       .replaceAll(server?.peerUrl ?? '-', 'PEER')
-      // IDs have no leading zeros, and the ID of a new member depends on the time.
+      // IDs vary in length because they have no leading zeros. The ID of a new member depends on
+      // the time.
       .replace(/\b[0-9a-f]{12,16}\b(?=[: ]|\)|$)/gm, 'ID')
       .replace(/("(?:created|modified)Index":|Index: |waitIndex=)\d+/g, '$1#')
       .replace(/\[\d+\]$|(?<=\[\d+ != )\d+/gm, '[#]')
@@ -45,17 +48,18 @@ function maskVolatile(
       .replace(/\/queue\/\d+/g, '/queue/#')
       // The original tries its endpoints in random order.
       .replaceAll('127.0.0.1:2', '127.0.0.1:1')
-      // The original always sends these parameters, and ours only when they are true.
+      // The original always sends these query parameters. Our etcdctl omits them when they are false.
       .replace(/[?&](?:quorum|recursive|sorted)=false\b/g, '')
       .replace(/(\/v2\/keys[^\s?&]*)&/g, '$1?')
       .replace(/\/v2\/keys\/(?=\?|$)/gm, '/v2/keys')
-      // Ours uses the messages of etcd 2.3. The order of the initial cluster is random.
+      // Convert the messages of etcd 3.4 to those of etcd 2.3, which we use. Also sort the initial
+      // cluster, whose order is random.
       .replace(/^membership: /gm, 'etcdserver: ')
       .replace('http, https, unix, or unixs', 'http or https')
       .replace(/(?<=INITIAL_CLUSTER=")[^"]+/, (text) => text.split(',').sort().join(','))
-      // Ours has `import`, but none of the flags that etcd 3 added.
+      // Our etcdctl lacks the --with-v3 flag that etcd 3 added.
       .replace(/^ {3}--with-v3 .*\n/gm, '')
-      // The original runs stty, which complains without a terminal. Ours needs no terminal.
+      // The original runs stty, which prints an error when there is no terminal.
       .replace(/^stty: .*\n/gm, '')
       .replace(/^(Incorrect Usage\.[^\n]*\n)[^]*$/, '$1');
   return { stdout: mask(stdout), stderr: mask(stderr), code };
@@ -172,7 +176,8 @@ describe('auth.txt with ETCDCTL_API unset', () => {
         if (!isDeepStrictEqual(result, ourResult?.result ?? recorded)) mismatches.push(line);
       }
 
-      // The role root always exists in v2, but the command succeeds because it adds the role to v3.
+      // `role add root` fails in the recording, because v2 always has that role. With both APIs it
+      // succeeds, because it adds the role to v3.
       expect(mismatches).toEqual(['role add root']);
     },
   );

@@ -189,7 +189,8 @@ describe('Raft errors', () => {
       'get',
       'Error:  300: Raft Internal Error (etcdserver: request timed out) [7]\n',
     ],
-    // For a write, "no leader" means not accepted, whereas a timeout means possibly applied.
+    // For a write, "no leader" means that it was not accepted. After a timeout, it may have been
+    // applied.
     ['etcdserver: no leader', 'set', 'Error:  client: etcd cluster is unavailable'],
     ['etcdserver: request timed out', 'set', 'The write may still be applied\n'],
   ])('reports "%s" for %s with its own message', async (cause, command, text) => {

@@ -1,5 +1,5 @@
-// Tests client certificates with a common name while auth is enabled. --user takes precedence over
-// the certificate.
+// Tests which user a client acts as when auth is enabled: the one given with --user, or else the
+// common name in its certificate.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

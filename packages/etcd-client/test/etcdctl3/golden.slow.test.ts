@@ -17,10 +17,16 @@ import type { RunningServer } from '../support/servers.js';
 const goldenDir = join(import.meta.dirname, 'golden');
 const isUpdating = process.env['UPDATE_GOLDENS'] === '1';
 
-/** Through the JSON gateway, etcd 3.4 returns a hash of its whole database. */
+/**
+ * Commands that are not compared on etcd 3.4, whose JSON gateway hashes the whole database instead
+ * of the key history.
+ */
 const skippedOnEtcd34 = new Set(['endpoint hashkv -w json', 'endpoint hashkv --rev 99']);
 
-/** The reason that marks golden results with fields that etcd 3.4 does not provide. */
+/**
+ * A golden with this deviation reason expects fields that etcd 3.4 does not return, so it is
+ * skipped on that server.
+ */
 const needsEtcd36Reason = 'etcdctl 3.6 prints more fields';
 
 /** Masks the output that varies between servers and between runs. */
@@ -35,7 +41,8 @@ function maskVolatile(
       .replaceAll(server?.clientUrl ?? '-', 'URL')
       .replaceAll(server?.clientUrl.replace('http://', '') ?? '-', 'HOST')
       .replaceAll(server?.peerUrl ?? '-', 'PEER')
-      // Match decimal IDs by the field name before them, because short ones look like other values.
+      // Mask decimal IDs that follow a field name. A short ID would otherwise be mistaken for
+      // another kind of value.
       .replace(/(?<=" ?: ?)\d{11,20}\b/g, 'NUMBER')
       // An ID with a leading zero is printed with a space in place of the zero.
       .replace(/(?<=Member|cluster) +(?=[0-9a-f]{14,16}\b)/g, ' ')
@@ -57,7 +64,8 @@ function maskVolatile(
       // Our help text is worded differently.
       .replace(/^NAME:\n[^]*/, 'HELP\n')
       .replace(/^(Error: [^\n]*)\n\n\1$/m, '$1')
-      // Drop the original's log lines, and the endpoint errors that ours adds after a timeout.
+      // Drop the original's log lines, and the per-endpoint errors that only our etcdctl prints
+      // after a timeout.
       .replace(/^\{"level":"warn".*\n|^http:\/\/127\.0\.0\.1:1: .*\n/gm, '');
   return { stdout: mask(stdout), stderr: mask(stderr), code };
 }

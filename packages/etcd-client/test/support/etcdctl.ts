@@ -1,4 +1,4 @@
-// Runs command lines through our etcdctl (in this process) and through the real one.
+// Runs command lines with Corral's etcdctl, in this process, or with the real etcdctl.
 import { spawn } from 'node:child_process';
 import type { ChildProcessByStdio } from 'node:child_process';
 import { once } from 'node:events';
@@ -28,9 +28,9 @@ export const longTimeouts = { ETCDCTL_COMMAND_TIMEOUT: '60s', ETCDCTL_DIAL_TIMEO
 
 export type Runner = (args: readonly string[], options?: RunOptions) => Promise<RunResult>;
 
-/** Runs our v2 etcdctl. */
+/** Runs Corral's v2 etcdctl in this process. */
 export const runOurs = inProcessRunner(runEtcdctl);
-/** Runs our v2 etcdctl as if ETCDCTL_API were unset, and strips the warnings about the other API. */
+/** Runs Corral's v2 etcdctl as if ETCDCTL_API were unset, and strips the warnings about the other API. */
 export const runOursOnBothApis: Runner = async (args, options) => {
   const result = await inProcessRunner((argv, io) =>
     runEtcdctl(argv, { ...io, mayUseBothApis: true }),
@@ -38,7 +38,7 @@ export const runOursOnBothApis: Runner = async (args, options) => {
   return { ...result, stderr: result.stderr.replace(/^Warning: .*\n( {2}.*\n)*/gm, '') };
 };
 export const runReal = realRunner('2');
-/** Runs our v3 etcdctl. */
+/** Runs Corral's v3 etcdctl in this process. */
 export const runOursV3 = inProcessRunner(runEtcdctl3);
 export const runRealV3 = realRunner('3');
 

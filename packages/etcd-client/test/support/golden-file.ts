@@ -13,6 +13,7 @@ export type Golden = {
   readonly comments: readonly string[];
   readonly line: string;
   readonly recorded: RunResult;
+  /** Set if Corral's etcdctl intentionally differs from the recorded result. */
   readonly ours: { readonly reason: string; readonly result: RunResult } | undefined;
 };
 

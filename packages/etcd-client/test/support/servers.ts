@@ -12,7 +12,7 @@ import { Connections } from '../../src/connections.js';
 export const realEtcd = '/usr/bin/etcd';
 export const realEtcdctl = '/usr/bin/etcdctl';
 export const ourEtcd = join(import.meta.dirname, '../../../../node_modules/.bin/etcd2');
-/** Our server when it imitates etcd 3.6, which serves no v2 API. */
+/** Corral's server in the mode that imitates etcd 3.6, which serves no v2 API. */
 export const ourNewerEtcd = join(ourEtcd, '../etcd');
 
 /** Whether all `programs` exist. Logs the missing ones in one line. */
@@ -53,7 +53,8 @@ export async function startServer(
   args.push('--listen-client-urls', clientUrls, '--advertise-client-urls', clientUrls);
   args.push('--listen-peer-urls', peerUrl, '--initial-advertise-peer-urls', peerUrl);
   args.push('--initial-cluster', `m1=${peerUrl}`);
-  // A single member elects itself, so there is no need to wait for the default one-second timeout.
+  // Shorten the election timeout, so that the single member does not wait a second before it elects
+  // itself.
   args.push('--heartbeat-interval', '10', '--election-timeout', '50');
   if (program === realEtcd) args.push('--enable-v2', '--unsafe-no-fsync');
   else if (program !== ourNewerEtcd) args.push('--enable-v3');
@@ -75,7 +76,8 @@ export async function startServer(
   try {
     const memberId = await poll(
       async () => {
-        // A member reports healthy shortly before it has published its client URLs.
+        // Wait until the member lists its client URL. /health is not enough, because it succeeds
+        // slightly earlier.
         const request = lacksV2 ? v3MembersRequest : v2MembersRequest;
         const result = await connections.exchange(clientUrl, { ...request, timeoutMs: 1_000 });
         if (!result.ok || !result.answer.body.includes(clientUrl)) return undefined;

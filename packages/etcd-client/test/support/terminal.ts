@@ -18,8 +18,8 @@ export function hasTerminals(): boolean {
 export type TerminalResult = { readonly output: string; readonly code: number };
 
 /**
- * Types each input of `dialog` as soon as its prompt appears. Afterwards, checks with `stty` that
- * terminal echo is on again.
+ * Runs etcdctl in a terminal, and types each input of `dialog` as soon as its prompt appears.
+ * Throws if etcdctl leaves the terminal's echo off.
  */
 export async function runInTerminal(
   args: readonly string[],

@@ -11,9 +11,9 @@ import type { FakeMember } from '../support/fakes.js';
 type Keys = MessageOf<typeof rpcs.range.response>['kvs'];
 
 /**
- * Starts a member that grants 60-second leases and enqueues every contender at revision 10. Each
- * range request returns the next element of `rangeResults`, and each watch receives
- * `watchResponse`.
+ * Starts a fake member for lock tests. It grants 60-second leases, and reports every lock key as
+ * created at revision 10. Each range request returns the next element of `rangeResults`, and each
+ * watch receives `watchResponse`.
  */
 async function startMember(
   rangeResults: readonly Sparse<Keys[number]>[][] = [],

@@ -45,7 +45,8 @@ describe.each(programs)('Etcd3Client against %s', (program) => {
   });
 
   it('sorts the whole range before it applies the limit', async () => {
-    // Use three keys, because etcd reads one key more than the limit.
+    // Use three keys. etcd reads one key more than the limit, so two keys would hide a limit that
+    // is applied before sorting.
     for (const key of ['c', 'b', 'a']) await etcd.put(`sorted/${key}`, key);
 
     const { kvs, count } = await etcd.list(

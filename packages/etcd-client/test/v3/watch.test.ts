@@ -10,8 +10,8 @@ import type { FakeMember } from '../support/fakes.js';
 const fallSilent = (): void => undefined;
 
 /**
- * Starts a member whose key `a` changes at every revision from 11 on. It calls `fail` after sending
- * `count` events.
+ * Starts a member whose key `a` changes at every revision from 11 on. Each watch receives `count`
+ * events, and is then passed to `fail`.
  */
 function watchableMember(
   count: number,

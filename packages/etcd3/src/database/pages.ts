@@ -23,7 +23,10 @@ export type Bucket = { readonly name: string; readonly pairs: () => Iterable<Pai
 
 type Child = { readonly key: Buffer; readonly page: number };
 
-/** Yields all pages after the two meta pages, and returns the content for those. */
+/**
+ * Lays out the buckets, and yields every page except the two meta pages at the start of the file.
+ * Returns the content of the meta pages.
+ */
 export function* layOutPages(
   buckets: readonly Bucket[],
 ): Generator<Page, Omit<Meta, 'transaction'>> {
@@ -46,7 +49,7 @@ export function* layOutPages(
   return { root: tree.root, freelist, pages: tree.nextPageId };
 }
 
-/** Renders page 0 or 1. Readers use the one with the higher transaction ID. */
+/** Renders meta page 0 or 1. Readers use the one with the higher transaction ID. */
 export function renderMetaPage(id: number, meta: Omit<Meta, 'transaction'>): Buffer {
   const page = allocatePage(id, pageKinds.meta, 0, pageSize);
   [magic, formatVersion, pageSize, 0].forEach((number, index) =>
@@ -60,7 +63,7 @@ export function renderMetaPage(id: number, meta: Omit<Meta, 'transaction'>): Buf
   return page;
 }
 
-/** Yields the leaves, then each level of branches up to the root. */
+/** Lays out one bucket's B+ tree. Yields the leaf pages, then each level of branch pages up to the root. */
 function* layOutTree(
   pairs: Iterable<Pair>,
   firstPageId: number,
@@ -79,7 +82,8 @@ function* layOutTree(
   while (children.length > 1) {
     const parents: Child[] = [];
     for (const [group, size] of groupIntoPages(children, ({ key }) => key.length, 2)) {
-      // Each branch needs at least two children, or the levels would never narrow.
+      // Branch pages are filled with at least two children, because otherwise the levels would
+      // never converge to a single root.
       const id = nextPageId;
       const count = Math.ceil(size / pageSize);
       yield { id, count, render: () => renderBranchPage(id, group, count * pageSize) };
@@ -91,7 +95,10 @@ function* layOutTree(
   return { root: (children[0] as Child).page, nextPageId };
 }
 
-/** Groups elements into pages, and yields each group with its size in bytes. No elements yield one empty group. */
+/**
+ * Splits elements into page-sized groups, and yields each group with its size in bytes. An empty
+ * input yields one empty group.
+ */
 function* groupIntoPages<T>(
   elements: Iterable<T>,
   sizeOf: (element: T) => number,

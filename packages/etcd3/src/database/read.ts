@@ -69,7 +69,7 @@ export class DatabaseReader implements Disposable {
       this.#pageSize = firstPage.readUInt32LE(pageHeaderSize + 8);
       this.#meta = this.#readLatestMeta();
       if (this.size > this.#size) throw this.#damagedError('it is truncated');
-      // Last, because it reads the whole file.
+      // Verify the checksum last, because that reads the whole file.
       if (!skipsHash) this.#checkHash();
     } catch (error) {
       closeSync(this.#descriptor);
@@ -105,7 +105,10 @@ export class DatabaseReader implements Disposable {
     return Array.from(this.pairs('alarm'), ({ key }) => alarmMember.decode(key));
   }
 
-  /** A version such as "3.5.0". Undefined if it was never written, as in Corral's snapshots. */
+  /**
+   * Returns the cluster version, such as "3.5.0". It is undefined if the file has none, as in
+   * Corral's snapshots.
+   */
   clusterVersion(): string | undefined {
     return this.#readText('cluster', 'clusterVersion');
   }
@@ -189,7 +192,10 @@ export class DatabaseReader implements Disposable {
     });
   }
 
-  /** Checks both meta pages, because an interrupted write may have left one of them invalid. */
+  /**
+   * Returns the newer of the two meta pages. An invalid one is ignored, because a write to it may
+   * have been interrupted.
+   */
   #readLatestMeta(): Meta {
     const metas = [0, 1].flatMap((id) => {
       const offset = id * this.#pageSize + pageHeaderSize;
@@ -206,7 +212,7 @@ export class DatabaseReader implements Disposable {
     return latest;
   }
 
-  /** Only snapshots end with a SHA-256 checksum. */
+  /** Verifies the trailing SHA-256 checksum, if there is one. Only snapshots have it. */
   #checkHash(): void {
     if (this.#size % 512 !== 32) return;
     const hash = createHash('sha256');

@@ -10,9 +10,9 @@ import type { Pair } from './layout.js';
 import { DatabaseError } from './layout.js';
 
 /**
- * A key's state at one revision. A deletion has only the key and the mod revision. The empty key is
- * the marker with which `snapshot restore --bump-revision` advances the revision, and it has only a
- * mod revision.
+ * A key's state at one revision. For a deletion, `kv` has only the key and the mod revision. An
+ * empty key is the marker that `snapshot restore --bump-revision` writes to advance the revision,
+ * and has only a mod revision.
  */
 export type StoredRevision = {
   /** The zero-based position of the change within its revision. */
@@ -26,7 +26,7 @@ const leaseRecord = new MessageType('Lease', {
   ttl: int(2, 'TTL'),
   remainingTtl: int(3, 'RemainingTTL'),
 });
-/** TTLs are in seconds. A `remainingTtl` of 0 means the full `ttl`. */
+/** A stored lease. TTLs are in seconds, and a `remainingTtl` of 0 means that the full `ttl` remains. */
 export type StoredLease = MessageOf<typeof leaseRecord>;
 
 export type Progress = {
@@ -52,7 +52,8 @@ export function decodeRevision({ key, value }: Pair): StoredRevision {
   const deleted = key[17] === tombstone;
   const kv = keyValue.decode(value);
   const sub = Number(key.readBigUInt64BE(9));
-  // A deletion stores only the key, and a marker stores nothing.
+  // The values of deletions and revision-bump markers have no mod revision, so take it from the
+  // record's key.
   const lacksRevision = deleted || value.length === 0;
   return { sub, deleted, kv: lacksRevision ? { ...kv, modRevision: readUint64(key) } : kv };
 }
@@ -82,8 +83,8 @@ export function encodeMembers(members: readonly StoredMember[]): readonly Pair[]
 }
 
 /**
- * Formats a member as JSON, as etcd does in its database and its log. The ID is spliced in because
- * it may be too large for a JavaScript number.
+ * Formats a member as JSON, as etcd does in its database and its log. The ID is formatted by hand,
+ * because it may be too large for a JavaScript number.
  */
 export function formatMemberJson({ id, name, peerUrls }: StoredMember): string {
   const attributes = JSON.stringify({ peerURLs: peerUrls, name });
@@ -118,7 +119,7 @@ export function decodeProgress(pairs: Iterable<Pair>): Progress {
     return value === undefined || value.length < 8 ? 0 : readUint64(value);
   };
   return {
-    // An unfinished compaction counts, because etcd resumes it.
+    // Include a compaction that was scheduled but not finished, because etcd would resume it.
     compactRevision: Math.max(readNumber('scheduledCompactRev'), readNumber('finishedCompactRev')),
     appliedIndex: readNumber('consistent_index'),
     appliedTerm: readNumber('term'),

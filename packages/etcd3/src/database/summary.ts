@@ -45,7 +45,7 @@ export type HistoryHash = {
   readonly hash: number;
   /** The hash covers the changes up to this revision. */
   readonly revision: number;
-  /** -1 if there has been no compaction. */
+  /** The revision of the last compaction, or -1 if there has been none. */
   readonly compactRevision: number;
 };
 
@@ -69,14 +69,18 @@ export function hashHistory(database: DatabaseReader, requestedRevision = 0): Hi
     if (modRevision > revision) break;
     const isCompacted = modRevision <= compactRevision && liveChanges.size > 0;
     if (isCompacted && liveChanges.get(key) !== formatChangeId(modRevision, sub)) continue;
-    // Skip this tombstone, because only some etcd versions keep it in a compaction.
+    // Skip a tombstone at exactly the compaction revision, because etcd versions differ on whether
+    // compaction keeps it.
     if (deleted && modRevision === compactRevision) continue;
     hash = extendCrc32c(extendCrc32c(hash, pair.key), pair.value);
   }
   return { hash, revision, compactRevision };
 }
 
-/** Returns the latest revision, and for each key that exists at `revision` the ID of its current change. */
+/**
+ * Returns the latest revision. Also maps each key that exists at `revision` to the ID of the change
+ * that last wrote it.
+ */
 function scanRevisions(
   database: DatabaseReader,
   revision: number,

@@ -22,7 +22,10 @@ export type DatabaseContent = {
   readonly progress: Progress;
   /** Users and roles. Default: none. */
   readonly auth?: AuthData | undefined;
-  /** Only needed for a member's database. Default: none, because restoring a snapshot writes its own members. */
+  /**
+   * The cluster's members, for a database in a data directory. Snapshots do not need them, because
+   * a restore writes its own. Default: none.
+   */
   readonly members?: readonly StoredMember[] | undefined;
 };
 
@@ -63,8 +66,8 @@ export class DatabaseFile {
   }
 
   /**
-   * Yields the file in 32 KiB chunks, followed by their SHA-256 checksum. A member's database file
-   * omits that last chunk.
+   * Yields the file in 32 KiB chunks, followed by a final chunk with their SHA-256 checksum. Only
+   * snapshots need that checksum: a database in a data directory has none.
    */
   *chunks(): Generator<Buffer> {
     const meta = this.#getMeta();

@@ -8,7 +8,7 @@ export function readBase64(text: string): string | undefined {
   const hasLineBreaks = text.includes('\n') || text.includes('\r');
   const stripped = hasLineBreaks ? text.replace(/[\r\n]/g, '') : text;
   if (!standardAlphabet.test(stripped) && !urlAlphabet.test(stripped)) return undefined;
-  // As in Go, line breaks count toward the length that decides whether padding is expected.
+  // As in Go, padding is expected if the length is a multiple of four, counting line breaks.
   const isPadded = text.length % 4 === 0;
   const hasValidLength = isPadded
     ? stripped.length % 4 === 0

@@ -55,7 +55,10 @@ export class JsonCursor {
     else this.readLiteral(context);
   }
 
-  /** Reads the object at the cursor. `onMember` must consume each value. */
+  /**
+   * Reads the object at the cursor, calling `onMember` for each property. The callback must consume
+   * the property's value.
+   */
   readObject(onMember: (name: string, nameOffset: number) => void): void {
     this.#enter();
     if (this.peek() !== '}') {
@@ -122,7 +125,10 @@ export class JsonCursor {
     return this.text.slice(start, this.#offset);
   }
 
-  /** Reads `true`, `false` or `null`. `context` completes the error message if there is none. */
+  /**
+   * Reads `true`, `false` or `null`. If none of them is at the cursor, throws an error whose
+   * message ends with `context`.
+   */
   readLiteral(context = 'looking for beginning of value'): string {
     const literal = literals[this.peek()] ?? this.#fail(context);
     for (const letter of literal) {

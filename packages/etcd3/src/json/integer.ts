@@ -6,7 +6,7 @@ const numberPattern = /^(-?)(0|[1-9]\d*)(?:\.(\d+))?(?:[eE]([+-]?\d+))?$/;
 /** The number of digits in the largest 64-bit integer. */
 const digitsMax = 20;
 
-/** Returns undefined if the text is not an integer or has too many digits. */
+/** Parses an integer. Returns undefined if the text is not one, or has too many digits for 64 bits. */
 export function readInteger(text: string): bigint | undefined {
   if (integerPattern.test(text)) return text.length > digitsMax ? undefined : BigInt(text);
   const [match, sign, integerPart = '', fraction = '', exponent = '0'] =
@@ -21,7 +21,7 @@ export function readInteger(text: string): bigint | undefined {
   return value === undefined ? undefined : BigInt(`${sign}${value}`);
 }
 
-/** Returns undefined unless the last `count` digits are all zeros. */
+/** Removes the last `count` digits. Returns undefined unless they are all zeros. */
 function stripTrailingZeros(digits: string, count: number): string | undefined {
   const remaining = digits.slice(0, -count);
   return remaining !== '' && /^0*$/.test(digits.slice(-count)) ? remaining : undefined;

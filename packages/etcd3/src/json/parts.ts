@@ -59,7 +59,7 @@ function* generateFragments(
   style: Style,
 ): Generator<string, void, undefined> {
   const values = message as Readonly<Record<string, unknown>>;
-  // The first member is preceded by the brace, and the others by a comma.
+  // The text to write before the next property: the opening brace at first, then a comma.
   let separator = '{';
   for (const member of jsonMembers(table)) {
     const { name, field, label } = member;

@@ -1,7 +1,6 @@
-// Decodes JSON into messages, as etcd's gateway reads requests. It accepts field names as in the
-// .proto files or in camel case, 64-bit integers as numbers or strings, enums by name or number,
-// and null for an absent field. JSON that does not match the message is rejected with the error
-// text and position that Go's protobuf reports.
+// Decodes JSON into messages, as etcd's gateway does. It accepts .proto or camel case field names,
+// 64-bit integers as numbers or strings, enums by name or number, and null for an absent field.
+// Errors have the same text and position as in Go's protobuf library.
 import { isUtf8 } from 'node:buffer';
 import { StringDecoder } from 'node:string_decoder';
 import type { Failure } from '../messages/errors.js';
@@ -27,7 +26,8 @@ export function readJson<T extends object>(type: MessageType<T>, body: Uint8Arra
     return new MessageReader(cursor, hasInvalidUtf8).readMessage(type) as T;
   } catch (error) {
     if (!(error instanceof MismatchError)) throw error;
-    // A syntax error anywhere in the value takes precedence.
+    // Scan the whole value first, because a syntax error anywhere in it takes precedence over the
+    // mismatch.
     new JsonCursor(text).skip();
     throw new JsonError(error.format(text.slice(start), start));
   }
@@ -35,8 +35,8 @@ export function readJson<T extends object>(type: MessageType<T>, body: Uint8Arra
 
 export type JsonMessages<T> = {
   /**
-   * Returns the messages that this chunk completes. An invalid message throws, but only after the
-   * valid ones before it have been returned.
+   * Feeds in a chunk, and returns the messages that it completes. If valid messages precede an
+   * invalid one, they are returned, and the next call throws.
    */
   readonly push: (chunk: Uint8Array | string) => readonly T[];
   /** Throws if the body ended inside a message, or had invalid data after the last one. */
@@ -98,7 +98,7 @@ export function readJsonResult<T extends object>(
   return { failure: { code, message: error?.message ?? line } };
 }
 
-/** etcd 3.4 and earlier use `grpc_code`. */
+/** The error in a stream's response line. etcd 3.4 and earlier use `grpc_code` instead of `code`. */
 type JsonFailure = {
   readonly code?: number;
   readonly grpc_code?: number;
@@ -275,8 +275,8 @@ const protoKinds: Readonly<Record<Field['kind'], string>> = {
 };
 
 /**
- * Builds an error message from the offending token and the text from there on. Returns undefined if
- * Go's parser would report an unexpected EOF.
+ * Builds an error message from the offending token (`raw`) and the remaining text (`rest`). Returns
+ * undefined if Go's parser would report an unexpected EOF instead.
  */
 type Describe = (raw: string, rest: string) => string | undefined;
 
@@ -322,7 +322,10 @@ function invalidUtf8Error(offset: number): MismatchError {
   return new MismatchError(offset, () => 'invalid UTF-8 in string', true);
 }
 
-/** Matches a surrogate escape that lacks its partner and follows an even number of backslashes. */
+/**
+ * Matches a \u escape of an unpaired surrogate. The leading group skips escaped backslashes, so
+ * that `\\ud800` does not match.
+ */
 const loneSurrogateEscape =
   /(?<!\\)(?:\\\\)*\\u(?:d[89ab][\da-f]{2}(?!\\ud[c-f])|(?<!\\ud[89ab][\da-f]{2}\\u)d[c-f][\da-f]{2})/i;
 

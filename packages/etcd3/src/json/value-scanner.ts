@@ -9,9 +9,10 @@ export class JsonValueScanner {
   #escaped = false;
 
   /**
-   * Returns the offset at which the value ends, which earlier chunks may have started, or undefined
-   * if it does not end in this chunk. The next call takes the text from that offset on. Text that
-   * does not start an object or array ends at once, so that the parser can report the error.
+   * Scans the next chunk. Returns the offset just after the end of the current value, or undefined
+   * if the value continues. Pass the text after that offset to the next call.
+   * If the text does not start an object or array, returns the chunk's length, so that the parser
+   * reports the error.
    */
   find(text: string): number | undefined {
     for (let offset = 0; offset < text.length; offset++) {
@@ -34,12 +35,12 @@ export class JsonValueScanner {
   }
 }
 
-/** `[` and `{` */
+/** Whether the character is `[` or `{`. */
 function isOpening(character: number): boolean {
   return character === 91 || character === 123;
 }
 
-/** `]` and `}` */
+/** Whether the character is `]` or `}`. */
 function isClosing(character: number): boolean {
   return character === 93 || character === 125;
 }

@@ -136,7 +136,10 @@ export function formatValue(field: Field, value: unknown, style: Style): string 
   }
 }
 
-/** Clamps to the maximum int64, which a JavaScript number rounds up to a value that Go would reject. */
+/**
+ * Formats an int64. The maximum value rounds up to 2^63 as a JavaScript number, which Go would
+ * reject, so it is clamped.
+ */
 function formatInteger(value: number): string {
   return value < 2 ** 63 ? String(value) : '9223372036854775807';
 }

@@ -1,5 +1,5 @@
-// etcd's errors, each with its gRPC code and the exact message, which clients compare. The store's
-// error names are keys of this table.
+// etcd's errors, each with its gRPC code and exact message, because clients compare messages. Every
+// error name that the MVCC store returns is a key of this table.
 
 /** A gRPC status code with its exact message. */
 export type Failure = { readonly code: number; readonly message: string };

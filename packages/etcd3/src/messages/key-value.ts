@@ -1,5 +1,6 @@
-// The messages of the KV service. Requests decode to the store's request types. The store's
-// responses can be encoded as they are, and decode to objects with a full response header.
+// The messages of the KV service. They share their shapes with the MVCC store, so decoded requests
+// can be passed to it directly, and its responses can be encoded without conversion. Decoded
+// responses have a full response header.
 import type {
   Compare,
   DeleteRangeRequest,

@@ -1,5 +1,4 @@
-// The messages of the Lock and Election services. A lock is held as long as its key exists. `rev`
-// is the revision at which the leader's key was created.
+// The messages of the Lock and Election services. A lock is held as long as its key exists.
 import type { MessageOf } from '../wire/message-type.js';
 import { MessageType } from '../wire/message-type.js';
 import { bytes, id, inner, int } from '../wire/field.js';
@@ -9,6 +8,7 @@ import { keyValue } from './key-value.js';
 const leaderKey = new MessageType('LeaderKey', {
   name: bytes(1),
   key: bytes(2),
+  // The revision at which the leader's key was created.
   rev: int(3),
   lease: id(4),
 });

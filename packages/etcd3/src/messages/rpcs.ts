@@ -266,7 +266,10 @@ export const rpcsByGatewayPath: ReadonlyMap<string, RpcName> = new Map(
   ),
 );
 
-/** `method` may omit its package if that is etcdserverpb. `gatewayPaths` is a space-separated list. */
+/**
+ * Defines a call. `method` may omit the package if it is etcdserverpb, and `gatewayPaths` is a
+ * space-separated list.
+ */
 function rpc<Request extends object, Response extends object>(
   method: string,
   gatewayPaths: string,

@@ -1,10 +1,10 @@
-// Compiles a message's field table into a protobuf decoder and encoder. Each field becomes a pair
-// of closures, created on the message's first use.
+// Compiles a message's field table into a protobuf decoder and encoder. Each field gets a read and
+// a write closure, which are created when the message type is first used.
 //
-// protobufjs is not used because it yields Buffers and Longs where the store has strings and
-// numbers. With that conversion, it takes 1.5 times as long to write a put or a range of 1,000
-// keys, and 1.3 times as long to read them (../../bench/protobuf-bench.js, Node 20). It also lacks
-// etcd's error messages.
+// protobufjs is not used, because it lacks etcd's error messages, and returns Buffers and Longs
+// where the store needs strings and numbers. Including that conversion, it takes 1.5 times as long
+// to encode a put or a range of 1,000 keys, and 1.3 times as long to decode them
+// (../../bench/protobuf-bench.js, Node 20).
 import type { Field, MessageTable } from './field.js';
 import { protoNameOf } from './field.js';
 import { WireError, WireReader } from './reader.js';
@@ -15,13 +15,17 @@ export type Codec = {
   readonly encode: (value: object) => Buffer;
 };
 
-/** Each nested transaction takes two levels, and etcd allows 128 operations. */
+/**
+ * Maximum nesting depth of messages. It is enough for etcd's limit of 128 operations, even if each
+ * is a nested transaction, which takes two levels.
+ */
 const depthMax = 1_000;
-/** Shared by all messages, which is safe because encoding is synchronous. */
+/** One writer is shared by all messages, which is safe because encoding is synchronous. */
 export const writer = new WireWriter();
 
 export type Fields = Record<string, unknown>;
 
+/** A field of a message, with the precomputed data and functions for encoding and decoding it. */
 export type Slot = {
   readonly name: string;
   readonly field: Field;
@@ -32,7 +36,7 @@ export type Slot = {
   readonly write: (value: unknown) => void;
   /** The layout of a nested message. */
   readonly inner?: Layout;
-  /** True for a nested message whose repeated occurrences on the wire are merged. */
+  /** True for a nested message that is merged with its earlier value if the field occurs more than once. */
   readonly isMerged: boolean;
   /** The other fields of the same oneof, which are cleared when this one is decoded. */
   readonly oneofSiblings: readonly Slot[];
@@ -126,7 +130,7 @@ function messageCodec(field: Field): Pick<Slot, 'read' | 'write' | 'inner'> {
       const outerEnd = reader.end;
       reader.end = reader.offset + length;
       if (++reader.depth > depthMax) throw new WireError('exceeded maximum recursion depth');
-      // As protobuf requires, a second occurrence is merged into the first.
+      // As protobuf requires, merge into the existing message if the field has occurred before.
       const message = (existing as Fields | undefined) ?? layout.table.blank();
       decodeInto(layout, reader, message);
       reader.depth--;
@@ -166,10 +170,10 @@ function decodeInto(layout: Layout, reader: WireReader, message: Fields): void {
   }
 }
 
-/** Repeated numbers may arrive one by one or packed. */
+/** Decodes one occurrence of a repeated field, which is either a single element or a packed run of numbers. */
 function readElements(slot: Slot, reader: WireReader, wireType: number, message: Fields): void {
   let elements = message[slot.name] as unknown[];
-  // The default empty list is shared by all messages, so replace it.
+  // Create a new array, because the default empty list is shared by all messages.
   if (elements.length === 0) message[slot.name] = elements = [];
   if (wireType === slot.wireType) {
     elements.push(slot.read(reader, undefined));

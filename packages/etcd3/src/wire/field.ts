@@ -28,6 +28,7 @@ export type Field<T = unknown> = {
   readonly protoName?: string | undefined;
   /** The names of an enum's values, by number. */
   readonly names?: readonly string[];
+  /** Returns the type of a nested message. */
   readonly message?: () => MessageTable;
   /** Whether the field belongs to the message's oneof. */
   readonly oneof?: boolean;
@@ -37,7 +38,7 @@ export type Field<T = unknown> = {
 
 export type MessageTable = {
   readonly name: string;
-  /** In ascending order of field number. */
+  /** The fields by name, in ascending order of field number. */
   readonly fields: Readonly<Record<string, Field>>;
   /** Creates a message with all fields set to their zero values. */
   readonly blank: () => Record<string, unknown>;
@@ -95,14 +96,17 @@ export function oneofMessage<T>(number: number, message: () => TableOf<T>): Fiel
   return { ...inner(number, message), oneof: true };
 }
 
-/** Shared by all messages. The decoder replaces it before adding elements. */
+/** The default value of every repeated field. It is shared, so the decoder replaces it before adding elements. */
 const emptyList: readonly never[] = Object.freeze([]);
 
 export function list<T>(field: Field<T>): Field<readonly NonNullable<T>[]> {
   return { ...field, repeated: true, zero: emptyList };
 }
 
-/** A field of `Compare` that applies when its `target` has this value. */
+/**
+ * Marks a field of the `Compare` message as the oneof case that is selected when `Compare.target`
+ * equals `target`.
+ */
 export function whenTarget<T>(target: number, field: Field<T>): Field<T> {
   return { ...field, oneof: true, target };
 }

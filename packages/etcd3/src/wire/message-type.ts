@@ -26,8 +26,8 @@ export class MessageType<T extends object> implements MessageTable {
   #codec: Codec | undefined;
 
   /**
-   * `blank` optionally repeats the zero values as an object literal, which is ten times faster for
-   * frequent messages.
+   * `blank` creates a message with all zero values. It is optional, but for frequent messages an
+   * object literal is ten times faster than the default.
    */
   constructor(
     name: string,
@@ -52,9 +52,9 @@ export class MessageType<T extends object> implements MessageTable {
   }
 
   /**
-   * Encodes a large message lazily. The generator yields while it measures the message, so that
-   * other work can run. The message must not change until it has been sent. Returns undefined if it
-   * is small enough for `encode`.
+   * Prepares a large message for lazy encoding, or returns undefined if it is small enough for
+   * `encode`. The generator yields while it computes the size, so that other work can run. The
+   * message must not change until it has been sent.
    */
   encodeInParts(value: Sparse<T>): Generator<undefined, LongMessage, undefined> | undefined {
     return isShort(this, value) ? undefined : encodeInParts(this, value);

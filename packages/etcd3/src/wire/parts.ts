@@ -1,6 +1,6 @@
-// Encodes a large message in parts. A message's length precedes its fields, so it is measured
-// first. That yields a list of parts of about 64 KiB, each of which is encoded only on demand. A
-// list of a million keys therefore needs little extra memory, and does not block the event loop.
+// Encodes a large message in parts of about 64 KiB. A first pass computes the sizes, because
+// protobuf puts each length before its data. Each part is then encoded on demand, so a list of a
+// million keys needs little extra memory and does not block the event loop.
 import type { Fields, Layout, Slot } from './codec.js';
 import { getLayout, wireValue, writeElements, writeFields, writer } from './codec.js';
 import type { MessageTable } from './field.js';
@@ -12,8 +12,8 @@ export type LongMessage = {
   /** The total size in bytes. */
   readonly length: number;
   /**
-   * Returns the next bytes, at least one, until `length` bytes have been returned. The next call
-   * reuses the buffer.
+   * Returns the next nonempty chunk. Call it until `length` bytes have been returned. Each call
+   * overwrites the previous chunk's buffer.
    */
   readonly next: () => Uint8Array;
 };
@@ -21,8 +21,8 @@ export type LongMessage = {
 type Part = { readonly size: number; readonly write: () => void };
 
 /**
- * A message with at most this many list elements counts as short, because measuring it would add a
- * quarter to the encoding time.
+ * A message with at most this many list elements is encoded in one go without checking its size.
+ * The check would add a quarter to the encoding time.
  */
 const shortElementsMax = 4;
 /** Messages up to this size are encoded in one go. */
@@ -42,7 +42,10 @@ export function isShort(table: MessageTable, message: object): boolean {
   );
 }
 
-/** Yields while it measures. The message must not change until its last part has been read. */
+/**
+ * Computes a message's size in steps, and returns a `LongMessage` that encodes it on demand. The
+ * message must not change until its last part has been read.
+ */
 export function* encodeInParts(
   table: MessageTable,
   message: object,
@@ -54,8 +57,8 @@ export function* encodeInParts(
     message as Fields,
     parts,
   );
-  // Reuse one buffer, because allocating one per part would make the garbage collector scan the
-  // whole store.
+  // Reuse one buffer for all parts. Many large allocations would trigger full garbage collections,
+  // which scan the whole store.
   let buffer = Buffer.alloc(0);
   let nextPart = 0;
   const next = (): Uint8Array => {

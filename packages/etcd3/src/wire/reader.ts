@@ -5,7 +5,7 @@ export class WireError extends Error {
   override readonly name = 'WireError';
   /** The gRPC code Internal. */
   readonly code = 13;
-  /** The message without the gRPC prefix, for bytes that did not come from a client. */
+  /** The error message without the gRPC prefix. Use it when the bytes did not come from a client. */
   readonly reason: string;
 
   constructor(reason: string) {
@@ -14,7 +14,10 @@ export class WireError extends Error {
   }
 }
 
-/** `latin1Slice` is `toString` without the lookup of the encoding name. */
+/**
+ * Exposes Buffer's undocumented `latin1Slice`, which is like `toString('latin1')` but skips the
+ * lookup of the encoding.
+ */
 type FastBuffer = Buffer & { latin1Slice: (start: number, end: number) => string };
 
 const int64Scratch = new BigInt64Array(1);
@@ -38,7 +41,10 @@ export class WireReader {
     this.end = bytes.length;
   }
 
-  /** Reads a tag: the field number, truncated to 32 bits as in Go, times eight plus the wire type. */
+  /**
+   * Reads a field tag, which is the field number times eight plus the wire type. As in Go, the
+   * field number is truncated to 32 bits.
+   */
   tag(): number {
     const first = this.offset < this.end ? (this.bytes[this.offset] as number) : 128;
     if (first < 128) {
@@ -64,7 +70,7 @@ export class WireReader {
     return value < 0 ? value + 2 ** 64 : value;
   }
 
-  /** Keeps the lower 32 bits, like Go's conversion. */
+  /** Reads a varint and keeps its lower 32 bits, like a conversion in Go. */
   uint32(): number {
     this.#varint();
     return this.#low >>> 0;

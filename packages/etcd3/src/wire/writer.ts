@@ -1,13 +1,16 @@
 // Writes protobuf backward, so that the length of a value is known by the time its prefix is written.
 
-/** These methods are `write` without the lookup of the encoding name, which takes longer than the copy. */
+/**
+ * Exposes Buffer's undocumented write methods. They are faster than `write`, in which looking up
+ * the encoding takes longer than the copy.
+ */
 type FastBuffer = Buffer & {
   latin1Write: (text: string, offset: number, length: number) => number;
   utf8Write: (text: string, offset: number, length: number) => number;
 };
 
 const initialLength = 16 * 1024;
-/** A larger buffer is not kept for the next message. */
+/** A buffer that has grown beyond this size is released instead of being reused for the next message. */
 const retainedLengthMax = 1024 * 1024;
 
 const int64Scratch = new BigInt64Array(1);
@@ -58,8 +61,8 @@ export class WireWriter {
     } else if (value < 2 ** 63) {
       this.#varint(value >>> 0, Math.floor(value / 0x1_0000_0000) >>> 0);
     } else {
-      // Clamp to the maximum int64. As a JavaScript number it rounds up to 2^63, which would turn
-      // negative.
+      // The maximum int64 rounds up to 2^63 as a JavaScript number, which would be encoded as
+      // negative. Clamp it instead.
       this.#varint(0xffff_ffff, 0x7fff_ffff);
     }
   }
@@ -85,7 +88,7 @@ export class WireWriter {
     this.int(length);
   }
 
-  /** `low` and `high` are unsigned. */
+  /** Writes a varint from its two unsigned 32-bit halves. */
   #varint(low: number, high: number): void {
     const length = high === 0 ? lengthOfLow(low) : lengthOfHigh(high);
     if (this.#offset < length) this.#grow(length);

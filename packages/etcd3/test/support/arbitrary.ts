@@ -4,7 +4,7 @@ import type { Field, MessageTable } from '../../src/wire/field.js';
 
 type Message = Record<string, unknown>;
 
-/** `depth` limits the nesting of messages. */
+/** Generates messages of the given type, nested at most `depth` levels deep. */
 export function arbitraryMessage(table: MessageTable, depth = 4): fc.Arbitrary<Message> {
   const entries = Object.entries(table.fields);
   const oneofNames = entries.filter(([, field]) => field.oneof === true).map(([name]) => name);

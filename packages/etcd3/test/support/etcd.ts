@@ -10,7 +10,10 @@ import { join } from 'node:path';
 import { poll, systemClock } from '@corral/kit';
 import { freePorts } from '@corral/kit/testing';
 
-/** Excludes the developer's etcd settings and this repository's own programs. */
+/**
+ * The environment for etcd and etcdctl. It omits the developer's etcd settings, and removes this
+ * repository's programs from PATH.
+ */
 const env = {
   PATH: (process.env['PATH'] ?? '')
     .split(':')
@@ -19,7 +22,7 @@ const env = {
   ETCDCTL_API: '3',
 };
 
-/** Undefined if a real etcd and etcdctl are installed. */
+/** The reason why tests cannot use a real etcd, or undefined if etcd and etcdctl are installed. */
 export const etcdMissingReason = ['etcd --version', 'etcdctl version']
   .filter((command) => spawnSync(command, { shell: true, env }).status !== 0)
   .map((command) => `no program "${command.split(' ')[0] ?? ''}" is installed`)[0];
@@ -50,7 +53,7 @@ export class RealEtcd implements AsyncDisposable {
     this.#session = connect(url);
   }
 
-  /** `dataDir` is an existing data directory to use instead of a new one. */
+  /** Starts etcd with a new data directory, or with the existing one at `dataDir`. */
   static async start(dataDir?: string): Promise<RealEtcd> {
     const dir = mkdtempSync(join(tmpdir(), 'etcd3-'));
     const [clientPort = 0, peerPort = 0] = await freePorts(2);

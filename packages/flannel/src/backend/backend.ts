@@ -1,5 +1,5 @@
-// The interface of backends, which carry packets between nodes. Each is a pure function from leases
-// to the desired kernel state.
+// The interface that backends implement. A backend carries packets between nodes, and is a pure
+// function from leases to the desired kernel state.
 import type { BackendInfo, Lease } from '../lease.js';
 import type { Subnet } from '../subnet.js';
 import type { Device, DesiredState } from './desired-state.js';
@@ -7,7 +7,7 @@ import type { Device, DesiredState } from './desired-state.js';
 /** The interface and addresses through which other nodes reach this one. */
 export type ExternalInterface = {
   readonly publicIp: string;
-  /** The name of the interface, followed by its address and its MTU. */
+  /** The name of the network interface. `address` and `mtu` belong to this interface. */
   readonly iface: string;
   readonly address: string;
   readonly mtu: number;
@@ -21,6 +21,9 @@ export type Backend = {
   /** The MTU for containers. */
   readonly mtu: number;
   readonly device?: Device;
-  /** `otherLeases` are the leases of other nodes that use this backend. */
+  /**
+   * Computes the kernel state that this node needs. `otherLeases` are the leases of the other nodes
+   * that use this backend.
+   */
   readonly desiredState: (localSubnet: Subnet, otherLeases: readonly Lease[]) => DesiredState;
 };

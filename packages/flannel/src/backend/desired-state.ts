@@ -23,8 +23,10 @@ export type Device = {
 export type DesiredState = {
   readonly device?: Device | undefined;
   /**
-   * Entries such as `route 10.1.2.0/24 via 10.0.0.2 dev eth0`, which consist of a table, a unique
-   * key and attributes. Inserting `replace` or `del` after the table turns an entry into a command.
+   * Routes, addresses, neighbors and forwarding entries, such as
+   * `route 10.1.2.0/24 via 10.0.0.2 dev eth0`. The first word is the kernel table, and the second
+   * is the entry's unique key. Inserting `replace` or `del` between them turns an entry into a
+   * command.
    */
   readonly entries: readonly string[];
 };

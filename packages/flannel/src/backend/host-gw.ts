@@ -1,5 +1,5 @@
-// The host-gw backend, which routes each other node's subnet with that node as the gateway (flannel
-// 0.6, backend/hostgw).
+// The host-gw backend. For every other node, it adds a route to that node's subnet with the node as
+// the gateway (flannel 0.6, backend/hostgw).
 import { FlannelError } from '../errors.js';
 import { formatSubnet } from '../subnet.js';
 import type { Backend, ExternalInterface } from './backend.js';

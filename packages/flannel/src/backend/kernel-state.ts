@@ -9,7 +9,7 @@ export type KernelDevice = Device & {
 };
 
 export type KernelState = {
-  /** All vxlan devices, including those of other programs. */
+  /** All vxlan devices, including the ones that other programs created. */
   readonly devices: readonly KernelDevice[];
   /** flanneld's routes and the entries on its devices, in the format of `DesiredState`. */
   readonly entries: readonly string[];
@@ -51,7 +51,10 @@ type VxlanJson = {
 };
 type ForwardingJson = { readonly ifname: string; readonly mac: string; readonly dst?: string };
 
-/** `fdbOutput` is the output of `bridge -json fdb show`, or empty. */
+/**
+ * Parses the kernel state. `ipOutput` is the output of `stateQueries`. `fdbOutput` is the output of
+ * `bridge -json fdb show`, or empty.
+ */
 export function parseKernelState(ipOutput: string, fdbOutput: string): KernelState {
   const [routes = [], neighbors = [], addresses = []] = ipOutput
     .split('\n')

@@ -8,8 +8,8 @@ import type { ProgramRunner } from './run-program.js';
 import type { Device, DesiredState } from './desired-state.js';
 
 /**
- * Changes only what differs. If commands fail, the others still run, and a `FlannelError` E_PROGRAM
- * then lists the failures.
+ * Runs the commands that bring the kernel to the desired state. A failed command does not stop the
+ * others. Afterwards, throws a `FlannelError` E_PROGRAM that lists all failures.
  */
 export async function syncKernel(
   run: ProgramRunner,

@@ -17,7 +17,10 @@ export function planChanges(desired: DesiredState, current: KernelState): Comman
   };
 }
 
-/** `removedDevices` lists the devices that are deleted or recreated. The kernel drops all their entries. */
+/**
+ * Returns the commands that create, update or delete devices. `removedDevices` names those that are
+ * deleted or recreated, because the kernel drops all their entries.
+ */
 export function planDevices(
   desired: Device | undefined,
   current: readonly KernelDevice[],
@@ -63,7 +66,10 @@ function hasSameFixedSettings(desired: Device, current: KernelDevice): boolean {
   );
 }
 
-/** An entry with the same key as an old one replaces it atomically, so no packet is lost in between. */
+/**
+ * Returns the commands that turn the `current` entries into the `desired` ones. A changed entry is
+ * replaced atomically, so that no packet is lost.
+ */
 function planEntries(desired: readonly string[], current: readonly string[]): readonly string[] {
   const currentEntries = new Set(current);
   const keys = new Set(desired.map(entryKey));

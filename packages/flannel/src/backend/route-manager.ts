@@ -25,14 +25,14 @@ export class RouteManager {
   readonly #options: RouteManagerOptions;
   readonly #otherLeases = new Map<string, Lease>();
   #localSubnet: Subnet | undefined;
-  /** Undefined until the node has a subnet. Until then, the kernel state is left unchanged. */
+  /** Created once the node has a subnet. Until then, the kernel state is left unchanged. */
   #rounds: PeriodicTask | undefined;
 
   constructor(options: RouteManagerOptions) {
     this.#options = options;
   }
 
-  /** Must be called before `change` reports the leases of other nodes. */
+  /** Sets this node's subnet. Call it before `applyLeaseChanges`. */
   setSubnet(subnet: Subnet): void {
     this.#localSubnet = subnet;
     this.#wake();
@@ -44,7 +44,8 @@ export class RouteManager {
     for (const lease of added) {
       const { subnet, holder } = lease;
       this.#otherLeases.delete(leaseName(subnet));
-      // A subnet may be reserved for this node without being the one that it uses.
+      // Skip unreadable leases, and leases with this node's address, such as a reservation that it
+      // does not use.
       if (holder === undefined || holder.publicIp === external.publicIp) continue;
       if (holder.backend?.type === backend.info?.type) {
         this.#otherLeases.set(leaseName(subnet), lease);
@@ -59,7 +60,7 @@ export class RouteManager {
     this.#wake();
   }
 
-  /** Leaves the routes in place, so that traffic continues. */
+  /** Stops syncing, but leaves the routes in place so that traffic continues. */
   async close(): Promise<void> {
     await this.#rounds?.close();
   }

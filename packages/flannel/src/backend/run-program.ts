@@ -17,7 +17,7 @@ const packageByProgram: Readonly<Record<string, string>> = {
   'iptables-restore': 'iptables',
 };
 
-/** A hanging program must not block the next round. */
+/** Timeout for each program, so that one that hangs cannot block later updates. */
 const timeoutMs = 20_000;
 
 export const runProgram: ProgramRunner = ([name = '', ...args], input = []) =>
@@ -40,7 +40,10 @@ export function isMissingProgram(error: unknown): boolean {
   return error instanceof FlannelError && error.code === 'E_NO_PROGRAM';
 }
 
-/** The runner for process nodes, which share the host's network and must not change it. */
+/**
+ * A runner that always fails. It is used for nodes that run as local processes, which share the
+ * host's network and must not change it.
+ */
 export const rejectingRunner: ProgramRunner = () => {
   const reason = 'this node shares the network of the host, so flanneld does not change its routes';
   const advice = 'Write "Backend":{"Type":"alloc"}, or run the nodes as containers';

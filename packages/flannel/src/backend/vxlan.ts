@@ -1,6 +1,6 @@
-// The vxlan backend, which tunnels packets to other nodes in UDP through a device whose entries map
-// each subnet to its node. The entries never expire, so traffic continues while flanneld is down
-// (flannel 0.28, backend/vxlan).
+// The vxlan backend, which tunnels packets to other nodes over UDP. The entries of its device map
+// each subnet to a node. They never expire, so traffic continues while flanneld is down (flannel
+// 0.28, backend/vxlan).
 import { FlannelError } from '../errors.js';
 import type { LeaseHolder, Lease } from '../lease.js';
 import type { NetworkConfig } from '../network-config.js';
@@ -13,8 +13,8 @@ import type { Device } from './desired-state.js';
 const overheadBytes = 50;
 
 /**
- * `existingDevices` are the kernel's current vxlan devices. Throws `FlannelError` E_NETWORK_CONFIG
- * for invalid backend options.
+ * Creates the vxlan backend. `existingDevices` are the kernel's current vxlan devices. Throws
+ * `FlannelError` E_NETWORK_CONFIG for invalid backend options.
  */
 export function vxlan(
   config: Pick<NetworkConfig, 'backendOptions'>,
@@ -29,7 +29,7 @@ export function vxlan(
     mac: chooseMac(external.publicIp, existing?.mac),
     mtu: external.mtu - overheadBytes,
     vni,
-    // flannel uses Linux's default port, which predates the standard one.
+    // The default is Linux's original VXLAN port, as in flannel, and not the later standard port 4789.
     port: readNumberOption(config, 'Port', 65_535) || 8_472,
     local: external.address,
     parent: external.iface,
@@ -70,7 +70,10 @@ function tunnelEntries({ subnet, holder }: Lease, device: string): readonly stri
   ];
 }
 
-/** Returns undefined unless the lease has a valid MAC address. Anyone can write anything into a lease. */
+/**
+ * Returns the MAC address of the holder's vxlan device, or undefined if it is missing or malformed.
+ * It is validated because anyone can write to a lease.
+ */
 function readVtepMac({ backend }: LeaseHolder): string | undefined {
   const { VtepMAC: mac } = (backend?.data ?? {}) as { readonly VtepMAC?: unknown };
   const isMac = typeof mac === 'string' && /^([\da-f]{2}:){5}[\da-f]{2}$/i.test(mac);
@@ -80,9 +83,9 @@ function readVtepMac({ backend }: LeaseHolder): string | undefined {
 const generatedMacPrefix = '0e:f1:';
 
 /**
- * Keeps the MAC of a device that another flanneld created, because flannel 0.6 on other nodes keeps
- * sending to it for up to a minute after a change. Otherwise derives the MAC from the public IP, so
- * it is stable across restarts and unique within the network.
+ * Chooses the device's MAC address. If another flanneld implementation created the device, keeps
+ * its MAC, because flannel 0.6 on other nodes keeps sending to the old one for up to a minute.
+ * Otherwise derives the MAC from the public IP, which makes it unique and stable across restarts.
  */
 function chooseMac(publicIp: string, existingMac: string | undefined): string {
   // Do not keep a generated MAC. It encodes the node's previous address, which another node may

@@ -37,7 +37,7 @@ export class PacketFilter {
     this.#rounds.wake();
   }
 
-  /** Leaves the rules in place. */
+  /** Stops maintaining the rules, but leaves them in place. */
   close(): Promise<void> {
     return this.#rounds.close();
   }
@@ -52,7 +52,8 @@ export async function syncFilterRules(
     const commands = planFilter(settings, await run(['iptables-save']));
     if (commands.length > 0) await run(['iptables-restore', '--wait=5', '--noflush'], commands);
   } catch (error) {
-    // Without iptables no rules drop packets either, so its absence only matters for masquerading.
+    // Ignore a missing iptables unless masquerading needs it. Without iptables, there are no rules
+    // that could drop forwarded packets.
     if (settings?.masquerades === true || !isMissingProgram(error)) throw error;
   }
 }

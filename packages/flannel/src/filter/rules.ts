@@ -1,4 +1,5 @@
-// Computes the iptables rules that a network's containers need, which live in dedicated chains. Pure.
+// Computes the iptables rules that a network's containers need. The rules are kept in a dedicated
+// chain. Pure.
 import { formatSubnet } from '../subnet.js';
 import type { Subnet } from '../subnet.js';
 
@@ -8,8 +9,8 @@ export type FilterSettings = {
   /** Whether container addresses are masqueraded in traffic that leaves the network. */
   readonly masquerades: boolean;
   /**
-   * Whether to accept forwarded container packets. Docker makes the machine drop forwarded packets
-   * that it does not know.
+   * Whether to add rules that accept forwarded container traffic. They are needed because Docker
+   * makes the machine drop other forwarded packets.
    */
   readonly forwards: boolean;
 };
@@ -17,10 +18,16 @@ export type FilterSettings = {
 /** The name of the chain in both the nat and the filter table. */
 const chain = 'CORRAL-FLANNEL';
 
-/** Matches the jumps to Corral's fault chains. On a cluster node, link faults must come before all other rules. */
+/**
+ * Matches the jumps to the chains with which Corral injects network faults. Those jumps must stay
+ * ahead of all other rules.
+ */
 const faultJumpPattern = /^-A FORWARD -j CORRAL(-IN)?$/;
 
-/** Spells the rules exactly as iptables-save does, so that its output shows whether they exist. */
+/**
+ * Builds the rules of each table. They are spelled exactly as iptables-save prints them, so that
+ * they can be compared with its output.
+ */
 function buildRules(settings: FilterSettings | undefined): Readonly<Record<string, Rules>> {
   const { masquerades = false, forwards = false } = settings ?? {};
   const network = settings === undefined ? '' : formatSubnet(settings.network);
@@ -32,7 +39,8 @@ function buildRules(settings: FilterSettings | undefined): Readonly<Record<strin
       rules: [
         `-s ${network} -d ${network} -j RETURN`,
         `-s ${network} ! -d 224.0.0.0/4 ${masquerade}`,
-        // Let containers see the real sender of a packet that another machine routes to them.
+        // Do not masquerade packets from outside to this node's containers, so that the containers
+        // see the real sender.
         `! -s ${network} -d ${localSubnet} -j RETURN`,
         `! -s ${network} -d ${network} ${masquerade}`,
       ].filter(() => masquerades),
@@ -47,9 +55,9 @@ function buildRules(settings: FilterSettings | undefined): Readonly<Record<strin
 type Rules = { readonly parentChain: string; readonly rules: readonly string[] };
 
 /**
- * Returns the input for `iptables-restore --noflush` that turns `saved` (the output of
- * iptables-save) into the required rules, or nothing if they are in place. If `settings` is
- * undefined, the input removes all rules.
+ * Returns the input for `iptables-restore --noflush` that installs the required rules, or no lines
+ * if they are already in place. `saved` is the output of iptables-save. If `settings` is undefined,
+ * the input removes all of flanneld's rules.
  */
 export function planFilter(settings: FilterSettings | undefined, saved: string): readonly string[] {
   return Object.entries(buildRules(settings)).flatMap(([table, { parentChain, rules }]) => {
@@ -64,8 +72,8 @@ export function planFilter(settings: FilterSettings | undefined, saved: string):
       return chainExists ? [`*${table}`, ...removal, 'COMMIT'] : [];
     }
     if (hasJump && existing.join('\n') === desired.join('\n')) return [];
-    // The ":chain" line creates or flushes the chain. The jump is inserted early so that it takes
-    // precedence over Docker's rules.
+    // The ":chain" line creates or flushes the chain. Insert the jump ahead of Docker's rules, but
+    // after the jumps to the fault chains.
     const faultJumpCount = tableLines.filter((line) => faultJumpPattern.test(line)).length;
     const insertJump = `-I ${parentChain}${faultJumpCount === 0 ? '' : ` ${faultJumpCount + 1}`} -j ${chain}`;
     const added = [`:${chain} - [0:0]`, ...desired, ...(hasJump ? [] : [insertJump])];

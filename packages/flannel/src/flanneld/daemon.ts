@@ -1,5 +1,5 @@
-// Assembles the components of flanneld into a running daemon. `main.ts` handles the process and its
-// signals.
+// Starts the flanneld daemon: waits for the network configuration, then maintains the lease, routes
+// and iptables rules. `main.ts` handles the process and its signals.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { errorMessage, readLimitedSync, replaceFile } from '@corral/kit';
 import type { Clock, Logger, Prng } from '@corral/kit';
@@ -51,7 +51,10 @@ export type Flanneld = {
   readonly close: () => Promise<void>;
 };
 
-/** Rejects only if `signal` aborts before a configuration is available. */
+/**
+ * Waits for a usable network configuration, and then starts the daemon. Rejects only if `signal`
+ * aborts during that wait.
+ */
 export async function startFlanneld(
   options: FlanneldOptions,
   signal: AbortSignal,
@@ -81,7 +84,7 @@ export async function startFlanneld(
     previous: readPreviousSubnet(options.subnetFile),
     onSubnet(localSubnet) {
       const { network } = config;
-      // This throws if the file cannot be written, in which case the kernel is left unchanged.
+      // Write the file first. If that throws, the kernel is left unchanged.
       publishSubnetFile(
         options,
         subnetFileText({ network, subnet: localSubnet, mtu: backend.mtu, ipMasq }),
@@ -117,8 +120,9 @@ export async function cleanMachine(run: ProgramRunner): Promise<void> {
 }
 
 /**
- * Writes the subnet file. After a configuration timeout, even the first subnet counts as a change,
- * because dependent services have started without one.
+ * Writes the subnet file, and calls `onChange` if it replaced different contents. After a
+ * configuration timeout, the first file also counts as a change, because dependent services have
+ * started without a subnet.
  */
 function publishSubnetFile(
   { subnetFile, onReady, onChange }: FlanneldOptions,

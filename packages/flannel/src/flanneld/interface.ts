@@ -18,7 +18,10 @@ export type InterfaceSettings = {
   readonly publicIp: string;
 };
 
-/** Any setting may be empty. Throws `FlannelError` E_FLANNELD_CONFIG if no usable interface is found. */
+/**
+ * Selects the interface by `iface`, then by `ifaceRegex`, or by the default route if both are
+ * empty. Throws `FlannelError` E_FLANNELD_CONFIG if no usable interface is found.
+ */
 export function findExternalInterface(
   { iface, ifaceRegex = '', publicIp }: InterfaceSettings,
   machine: { readonly interfaces?: Interfaces; readonly routes?: string } = {},

@@ -62,7 +62,8 @@ async function main(): Promise<void> {
     publicIp: settings['public-ip'],
   });
   const registry = new LeaseRegistry({ etcd: connect(settings), prefix: settings['etcd-prefix'] });
-  // A process node has no network of its own.
+  // The dial variable is set for nodes that run as local processes. They share the host's network,
+  // so flanneld must not change it.
   const run = process.env[dialVariable] === undefined ? runProgram : rejectingRunner;
   const closing = new AbortController();
   let hasTimedOut = false;
@@ -101,7 +102,8 @@ async function main(): Promise<void> {
   const stop = async (): Promise<void> => {
     logger.info('Exiting...');
     if (!settings.cleanOnExit && cleanupCommand !== undefined) {
-      // Another flanneld keeps routes that it did not create, even after the node behind them is gone.
+      // Tell the user how to clean up. Other flanneld implementations never remove routes that they
+      // did not create, even after the target node is gone.
       const message =
         'Routes to other nodes are left in place. Remove them before another flanneld takes over';
       logger.info(message, { command: cleanupCommand });

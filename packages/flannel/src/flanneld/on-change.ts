@@ -4,7 +4,10 @@ import { spawn } from 'node:child_process';
 import { errorMessage, waitForExitCode } from '@corral/kit';
 import type { Logger } from '@corral/kit';
 
-/** The command gets the file's variables in its environment, and its output goes to the log stream. */
+/**
+ * Starts the command with the subnet file's variables in its environment. Its output goes to
+ * standard error, like the log.
+ */
 export function runOnChange(command: string, subnetFileText: string, logger: Logger): void {
   const values = subnetFileText.split('\n').filter((line) => line !== '');
   const child = spawn('env', [...values, 'sh', '-c', command], { stdio: ['ignore', 2, 2] });

@@ -143,7 +143,7 @@ export function readSettings(args: readonly string[], environment: Environment):
   const explicitValue = (name: string): string | undefined =>
     values.get(name) ?? (environment[toVariableName(name)] || undefined);
   const text = (name: FlagName): string => explicitValue(name) ?? String(flags[name][0]);
-  // A flag overrides a variable, whichever of the two names each uses.
+  // The timeout has two names. A flag with either name overrides a variable with either name.
   const timeoutNames = ['config-timeout', 'config-patience'] as const;
   const timeoutName =
     timeoutNames.find((name) => values.has(name)) ?? timeoutNames.find((name) => text(name) !== '');
@@ -191,7 +191,10 @@ export function readSettings(args: readonly string[], environment: Environment):
   };
 }
 
-/** Variables for the flanneld container image that CoreOS's unit used to run. */
+/**
+ * Matches the variables with which CoreOS's systemd unit configured the flanneld container image.
+ * They have no effect here.
+ */
 const imageVariablePattern = /^(FLANNEL_(VER|IMG|IMAGE\w*)|RKT_RUN_ARGS|ETCD_SSL_DIR)$/;
 
 function findIgnoredVariables(

@@ -10,7 +10,10 @@ import type { NetworkConfig } from '../network-config.js';
 
 const exampleConfig = '{"Network":"10.1.0.0/16","Backend":{"Type":"vxlan"}}';
 
-/** Rejects only if `signal` aborts. */
+/**
+ * Polls once per second until the configuration is usable, and returns it with its backend. Rejects
+ * only if `signal` aborts.
+ */
 export async function waitForConfig(options: {
   readonly registry: LeaseRegistry;
   /** Opens the backend. Throws `FlannelError` if this node cannot use it. */
@@ -19,7 +22,7 @@ export async function waitForConfig(options: {
   readonly logger: Logger;
   /** Called with the reason for waiting, whenever that changes. */
   readonly onWait?: ((reason: string) => void) | undefined;
-  /** `call` runs once, after etcd has had no usable configuration for `afterSeconds`. */
+  /** `onTimeout` is called once, after etcd has had no usable configuration for `afterSeconds`. */
   readonly timeout?: { readonly afterSeconds: number; readonly call: () => void } | undefined;
   readonly signal: AbortSignal;
 }): Promise<{ readonly config: NetworkConfig; readonly backend: Backend }> {
@@ -52,7 +55,7 @@ export async function waitForConfig(options: {
   }
 }
 
-/** Throws FlannelError E_NETWORK_CONFIG. */
+/** Parses the configuration. Throws `FlannelError` E_NETWORK_CONFIG if it is missing or invalid. */
 function parseOrReportMissing(text: string | undefined): NetworkConfig {
   if (text !== undefined) return parseNetworkConfig(text);
   throw new FlannelError('E_NETWORK_CONFIG', `none is set. Set one, such as ${exampleConfig}`);

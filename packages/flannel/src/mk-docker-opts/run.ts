@@ -24,7 +24,7 @@ OPTIONS:
 	-m	Do not output --ip-masq (useful for older Docker version)
 `;
 
-/** Returns the exit code. */
+/** Runs the command and returns its exit code. */
 export function runMkDockerOpts(
   args: readonly string[],
   io: {

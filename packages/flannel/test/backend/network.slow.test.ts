@@ -10,8 +10,8 @@ const waitOptions = { timeout: 30_000, interval: 50 };
 const storeUrl = 'http://10.0.0.254:2379';
 
 /**
- * Replies to each client with the client's address. A client that times out resets its connection,
- * which must not crash the server.
+ * A server that replies to each client with that client's address. It ignores socket errors,
+ * because a client that times out resets its connection.
  */
 const serverScript = `require("net")
   .createServer((socket) => socket.on("error", () => {}).end(socket.remoteAddress))

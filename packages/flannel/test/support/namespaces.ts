@@ -1,5 +1,5 @@
-// Simulates a small network of machines with Linux namespaces that have their own interfaces and
-// end with the test. Nothing here touches the host's network.
+// Simulates a small network of machines. Each machine is a Linux namespace with its own interfaces,
+// and is removed when the test ends. Nothing here touches the host's network.
 import { execFile, spawn, spawnSync } from 'node:child_process';
 import type { ChildProcess, ChildProcessByStdio } from 'node:child_process';
 import { once } from 'node:events';
@@ -32,7 +32,8 @@ export class Namespace implements AsyncDisposable {
   }
 
   static async create(): Promise<Namespace> {
-    // The holder process exits with the test process, because its standard input closes then.
+    // This process keeps the namespace alive. It exits with the test process, because its standard
+    // input closes then.
     const script = 'mount -t sysfs none /sys && ip link set lo up && echo ready && exec cat';
     const holder = spawn('unshare', ['-nm', 'sh', '-c', script], {
       stdio: ['pipe', 'pipe', 'inherit'],

@@ -1,5 +1,5 @@
-// Test networks that each have their own prefix in one real store, and nodes that run on a manual
-// clock.
+// Test helpers for leases. Each test network has its own key prefix in a shared real store, and its
+// nodes run on a manual clock.
 import { seededPrng, silentLogger } from '@corral/kit';
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import type { EtcdClient } from '@corral/etcd-client';
@@ -41,7 +41,10 @@ export function withInterceptor(
   return { keys, watch: (key, options) => client.watch(key, options) };
 }
 
-/** Sends at most `max` requests at a time, in arrival order, so that no request waits long for its response. */
+/**
+ * Limits the requests in flight to `max` and queues the rest in order, so that a request that was
+ * sent gets its response quickly.
+ */
 export function limitConcurrency(max: number): Interceptor {
   const waiting: (() => void)[] = [];
   let freeSlots = max;

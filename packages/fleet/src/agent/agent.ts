@@ -27,12 +27,15 @@ export type AgentOptions = {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly ttlMs: number;
-  /** Used to decide whether units may keep running while the store is unreachable. If undefined, they always do. */
+  /**
+   * The etcd members that the `Fence` probes to decide whether units may keep running while the
+   * store is unreachable. If undefined, fencing is off.
+   */
   readonly storeMembers: FenceOptions['members'] | undefined;
   readonly fenceMemory: FenceStorage;
 };
 
-/** The interval at which failed work is retried if nothing changes. */
+/** How often to retry failed work when no change triggers a round. */
 const retryIntervalMs = 5_000;
 
 export class Agent {
@@ -45,7 +48,7 @@ export class Agent {
   readonly #unsubscribeView: () => void;
   #recoveredState: 'nothing' | 'units' | 'all' = 'nothing';
 
-  /** Starts immediately. */
+  /** Creates the agent and starts it immediately. */
   constructor(options: AgentOptions) {
     this.#options = options;
     const { view, clock, logger, units, storeMembers: members, fenceMemory: memory } = options;
@@ -82,7 +85,7 @@ export class Agent {
 
   /**
    * Unloads all units, and then removes the machine from the registry. Rejects if the store does
-   * not respond, but the units are stopped by then.
+   * not respond. The units are stopped even in that case.
    */
   async close(): Promise<void> {
     this.#unsubscribeView();
@@ -108,7 +111,7 @@ export class Agent {
     ]);
   }
 
-  /** Dumps the agent's state under the component names that fleet uses. */
+  /** Returns the agent's state for a debug dump, under the component names of the original fleet. */
   describe(): Readonly<Record<string, unknown>> {
     const units = Object.fromEntries(
       [...this.#loaded.byName].map(([name, { job, ...tracked }]) => [
@@ -144,8 +147,8 @@ export class Agent {
   }
 
   /**
-   * Returns undefined while other machines may consider this one lost, because it could then start
-   * units that have moved to them.
+   * Returns the cluster's assignments, but only if they were read after this machine last
+   * registered. An older view may still list units that have since moved to other machines.
    */
   #freshCluster(): Assignments | undefined {
     const { view, machineId } = this.#options;
@@ -172,7 +175,10 @@ export class Agent {
     }
   }
 
-  /** Units that are being unloaded are still present, and block the units that conflict with them. */
+  /**
+   * Returns the units that should be on this machine. A unit that is still being unloaded keeps out
+   * the units that conflict with it.
+   */
   #desiredUnits(cluster: Assignments): ReadonlyMap<string, Job> {
     const leaving = [...this.#loaded.byName.values()].flatMap(({ job, isLeaving }) =>
       isLeaving && job !== undefined ? [job] : [],

@@ -1,6 +1,6 @@
-// Decides when units must stop because other machines may start them. That is shortly before this
-// machine's TTL expires, counted from its last heartbeat, or from the last proof that the store is
-// unavailable to everyone.
+// Fencing: stops this machine's units shortly before its TTL expires, because other machines may
+// start them after that. Each successful heartbeat restarts the countdown. So does proof that the
+// store has long been down for everyone, since no units can be rescheduled then.
 import { PeriodicTask } from '@corral/kit';
 import type { Clock, Logger, Timer } from '@corral/kit';
 import { isLongOutage, updateOutage } from '../model/outage.js';
@@ -8,15 +8,13 @@ import type { Outage } from '../model/outage.js';
 import type { StoreMembers } from './store-members.js';
 
 /**
- * Persists the fence's countdown across daemon restarts, because units keep running and the
- * machine's TTL keeps elapsing without the daemon.
+ * Persists the fence's countdown across daemon restarts. While the daemon is down, units keep
+ * running and the machine's TTL keeps counting down.
  */
 export interface FenceStorage {
-  /**
-   * The time since an earlier daemon last reset the countdown, or undefined if there was none.
-   * `keep` records it.
-   */
+  /** Returns the time since the countdown was last reset, or undefined if no earlier daemon has saved it. */
   ageMs(): number | undefined;
+  /** Saves that the countdown was reset `ageMs` ago. */
   keep(ageMs: number): void;
 }
 
@@ -26,14 +24,19 @@ export type FenceOptions = {
   readonly logger: Logger;
   readonly ttlMs: number;
   readonly memory: FenceStorage;
+  /** Called when the countdown expires and units must stop. */
   readonly onDue: () => void;
 };
 
-/** Checks per TTL. This is frequent enough to prove a long outage before a missed heartbeat triggers the fence. */
+/**
+ * How many times per TTL the fence runs its check. This is often enough to confirm a long outage
+ * before the countdown expires.
+ */
 const checksPerTtl = 24;
 /**
- * Fractions of the TTL. A heartbeat older than the first means that the next one is overdue. The
- * second is the time that units need to stop.
+ * Two fractions of the TTL. After `lateBeatFraction` without a heartbeat, the fence starts probing
+ * the store. Units are stopped `stopMarginFraction` before the TTL expires, to give them time to
+ * exit.
  */
 const [lateBeatFraction, stopMarginFraction] = [1 / 5, 1 / 12];
 
@@ -46,7 +49,7 @@ export class Fence {
   #membersRefreshedMs = -Infinity;
   #outage: Outage | undefined;
 
-  /** Starts immediately. */
+  /** Creates the fence and starts its countdown. */
   constructor(options: FenceOptions) {
     this.#options = options;
     const { clock, ttlMs, logger, memory } = options;
@@ -61,12 +64,12 @@ export class Fence {
     });
   }
 
-  /** Whether units must stay stopped. */
+  /** Whether the countdown has expired, so that units must stay stopped. */
   get isDue(): boolean {
     return this.#isDue;
   }
 
-  /** Records that the registry received a heartbeat from this machine at or after `atMs`. */
+  /** Restarts the countdown after a successful heartbeat, which the registry received at or after `atMs`. */
   recordHeartbeat(atMs: number): void {
     this.#lastBeatMs = atMs;
     this.#postpone(atMs);
@@ -90,7 +93,8 @@ export class Fence {
       return;
     }
     const previousOutage = this.#outage;
-    // Take the time before probing, because the store may recover right after any response.
+    // Take the timestamp before probing. The store may recover right after it responds, so a later
+    // time would overstate the outage.
     const probedAtMs = clock.now();
     this.#outage = updateOutage(previousOutage, await members.probeAll(), probedAtMs);
     if (this.#outage === undefined) return;

@@ -1,5 +1,6 @@
-// A machine's heartbeat, which is a key with a TTL. Engines leave the machine's units in place
-// while the key exists, so this class knows at any time whether the units might also run elsewhere.
+// Sends a machine's heartbeats, which renew its key in the registry. Engines do not reschedule the
+// machine's units while that key exists, so tracking its TTL tells whether they might be running
+// elsewhere.
 import { PeriodicTask } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import type { Presence } from '../registry/presence.js';
@@ -12,15 +13,18 @@ export type HeartbeatsOptions = {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly ttlMs: number;
-  /** Called when the machine is registered, for the first time or again. */
+  /** Called when the machine registers, either for the first time or after its key may have expired. */
   readonly onAlive: () => void;
-  /** Called after each heartbeat. The store counts the key's TTL from `atMs` or later. */
+  /**
+   * Called after each successful heartbeat, when the store is known to have the machine's key. The
+   * store counts the key's TTL from `atMs` or later.
+   */
   readonly onBeat: (atMs: number) => void;
 };
 
 /**
- * Heartbeats and checks per TTL. fleet sends only two heartbeats, so a store outage of half a TTL
- * can cost a machine its units.
+ * How many heartbeats are sent per TTL, and how often per TTL the task checks whether one is due.
+ * The original fleet sends only two, so a store outage of half a TTL can cost a machine its units.
  */
 const [beatsPerTtl, checksPerTtl] = [6, 12];
 
@@ -30,7 +34,7 @@ export class Heartbeats {
   #lastBeatMs = -Infinity;
   #aliveSinceMs: number | undefined;
 
-  /** Starts immediately. */
+  /** Starts sending heartbeats immediately. */
   constructor(options: HeartbeatsOptions) {
     this.#options = options;
     const { clock, ttlMs, logger } = options;
@@ -44,7 +48,10 @@ export class Heartbeats {
     });
   }
 
-  /** The time since which the key has existed without interruption. Undefined while it may have expired. */
+  /**
+   * When the machine's key was registered, if it has existed continuously since. Undefined if it
+   * may have expired.
+   */
   get aliveSinceMs(): number | undefined {
     const { clock, ttlMs } = this.#options;
     // Assume expiry slightly earlier than the store does, because acting on the result takes time.

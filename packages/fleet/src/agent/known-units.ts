@@ -2,11 +2,14 @@
 // desired units to decide what to do.
 import type { Job, StartRequest } from '../model/snapshot.js';
 
-/** The field names appear in the JSON that fleetd prints on SIGUSR1. */
+/**
+ * The agent's record of one unit. The field names appear in the JSON that fleetd prints on SIGUSR1,
+ * so they must not change.
+ */
 export type KnownUnit = {
   /** The job as it was loaded. Undefined for a unit left behind by an earlier agent. */
   readonly job: Job | undefined;
-  /** The hash of the loaded text. Empty if that is unknown or loading failed. */
+  /** The hash of the loaded unit text. Empty if it is unknown or loading failed. */
   readonly hash: string;
   /** Whether a start was requested. Only the unit manager knows whether the unit is running. */
   readonly isStarted: boolean;
@@ -36,7 +39,10 @@ export const newKnownUnit: KnownUnit = {
   completed: undefined,
 };
 
-/** A unit whose text has changed is unloaded, and later loaded again. */
+/**
+ * Returns the units that are no longer wanted or whose text has changed. A changed unit is loaded
+ * again in a later round.
+ */
 export function unitsToUnload(desired: DesiredUnits, byName: KnownUnits): readonly string[] {
   return [...byName].flatMap(([name, { hash, isLeaving }]) => {
     const job = desired.get(name);
@@ -70,9 +76,9 @@ export function unitsToStart(desired: DesiredUnits, byName: KnownUnits): readonl
 }
 
 /**
- * Whether the unit does a piece of work and exits. A oneshot that remains active afterward is not a
- * batch job, because it prepares its machine for other units and must run on each one.
- * (systemd.service(5), RemainAfterExit=)
+ * Whether the unit is a batch job, that is, a oneshot without RemainAfterExit=. A oneshot that
+ * stays active sets up its machine for other units, so it must run again on each machine.
+ * (systemd.service(5))
  */
 export function isBatch({ file }: Job): boolean {
   const lastValue = (optionName: string): string =>

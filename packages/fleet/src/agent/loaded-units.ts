@@ -12,7 +12,7 @@ export type LoadedUnitsOptions = {
   readonly logger: Logger;
   /** Called when a unit's record changes. */
   readonly onChange: (unit: string) => void;
-  /** Called when there is work for another reconciliation round. */
+  /** Asks the agent to run another reconciliation round. */
   readonly onWork: () => void;
 };
 
@@ -41,12 +41,13 @@ export class LoadedUnits {
     }
   }
 
-  /** Restores the earlier agent's records, as far as the registry has preserved them. */
+  /** Rebuilds the records of adopted units from the states that the earlier agent published to the registry. */
   restore({ jobs, states }: Pick<Snapshot, 'jobs' | 'states'>, machineId: string): void {
     for (const [name, { isStarted }] of this.#byName) {
       const job = jobs.get(name);
       const state = states.get(name)?.get(machineId);
-      // Treat an old request as fulfilled, because its outcome is unknown and the unit may be healthy.
+      // Treat an earlier start request as fulfilled. Its outcome is unknown, and repeating it could
+      // restart a healthy unit.
       const generation = state?.generation ?? job?.startRequest?.generation ?? 0;
       const progress = {
         asked: generation,
@@ -70,7 +71,7 @@ export class LoadedUnits {
     }
   }
 
-  /** Call this once after all loads and before any start. */
+  /** Runs a daemon-reload if unit files have changed. Call this once after all loads and before any start. */
   async reload(): Promise<void> {
     if (!this.#needsReload) return;
     this.#needsReload = false;
@@ -78,8 +79,8 @@ export class LoadedUnits {
   }
 
   /**
-   * Resolves when the unit has stopped and been removed, which may take a long time, or when
-   * removing it has failed.
+   * Stops and removes a unit, which may take a long time. A failure is recorded with the unit
+   * instead of thrown.
    */
   async unload(name: string): Promise<void> {
     this.#update(name, { isLeaving: true });
@@ -103,15 +104,16 @@ export class LoadedUnits {
   }
 
   /**
-   * Stops the running units that other machines may start. Global units keep running, since they
-   * run everywhere.
+   * Stops the running units that could be rescheduled to other machines. Global units are not
+   * rescheduled, so they keep running.
    */
   async stopMovable(): Promise<void> {
     const { units, logger } = this.#options;
     const movable = [...this.#byName].flatMap(([name, { job, isStarted }]) =>
       isStarted && job?.requirements.isGlobal !== true ? [name] : [],
     );
-    // Skip units that have failed or finished, so that they are not started again later.
+    // Skip units that have already failed or finished. Marking them as stopped would make the agent
+    // start them again later.
     const active = (await units.states(movable)).filter(
       ({ activeState }) => activeState !== 'inactive' && activeState !== 'failed',
     );
@@ -123,7 +125,7 @@ export class LoadedUnits {
     await Promise.all(names.map((name) => this.stop(name)));
   }
 
-  /** Resolves when the unit manager has finished the job, however long the unit takes. */
+  /** Starts or restarts a unit, and resolves when the unit manager has finished the job. */
   async start({ job, command }: StartAction): Promise<void> {
     const { name, startRequest, run } = job;
     const generation = startRequest?.generation ?? 0;
@@ -144,8 +146,8 @@ export class LoadedUnits {
       this.#update(name, { fulfilled: generation, problem: undefined, completed });
       if (completed !== undefined) this.#options.onWork();
     } catch (error) {
-      // An unloadable unit is not retried, because it would fail in the same way until its text
-      // changes.
+      // Retry the start later, unless the unit file is invalid. That would fail in the same way
+      // until its text changes.
       const isUnloadable = await this.#isUnloadable(name);
       if (!this.#byName.has(name)) return;
       this.#recordProblem(
@@ -156,7 +158,7 @@ export class LoadedUnits {
     }
   }
 
-  /** Whether the unit manager has read the unit and cannot run it as written. */
+  /** Whether the unit manager reports that it could not load the unit. */
   async #isUnloadable(name: string): Promise<boolean> {
     const [status] = await this.#options.units.states([name]).catch(() => []);
     return status !== undefined && status.loadState !== 'loaded';
@@ -167,7 +169,10 @@ export class LoadedUnits {
     this.#options.onChange(name);
   }
 
-  /** Logs each problem only once, because the same operation is retried repeatedly. */
+  /**
+   * Records a failure with the unit. The same problem is logged only once, because the operation is
+   * retried in every round.
+   */
   #recordProblem(name: string, change: Partial<KnownUnit>, error: unknown): void {
     const problem = errorMessage(error);
     if (this.#byName.get(name)?.problem !== problem) {

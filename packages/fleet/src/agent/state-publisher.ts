@@ -20,8 +20,8 @@ const parallelReports = 8;
 /** State changes within this time are published together. */
 const batchDelayMs = 50;
 /**
- * How long a unit still counts as launched after it is stopped. fleetctl 1.0 restarts a unit by
- * stopping it, and then polls every 250 ms until it sees the unit launched.
+ * How long a stopped unit is still reported as launched. To restart a unit, fleetctl 1.0 stops it
+ * and then polls every 250 ms until it sees "launched", so it must get a chance to see that.
  */
 const launchedGraceMs = 500;
 
@@ -33,11 +33,11 @@ export class StatePublisher {
   readonly #dirty = new Set<string>();
   /** The last state published for each unit. */
   readonly #published = new Map<string, { readonly text: string; readonly isLaunched: boolean }>();
-  /** Recently stopped units, with the time from which they count as loaded. */
+  /** Recently stopped units, each with the time until which it is still reported as launched. */
   readonly #stopped = new Map<string, { readonly untilMs: number; readonly timer: Timer }>();
   #lastRefreshMs = -Infinity;
 
-  /** Starts immediately. */
+  /** Starts publishing immediately. */
   constructor(options: StatePublisherOptions) {
     this.#options = options;
     const { clock, ttlMs, units, loaded, logger } = options;
@@ -130,8 +130,8 @@ export class StatePublisher {
       return;
     }
     const { job, hash, isStarted, fulfilled, problem } = tracked;
-    // Global units get no launched marker. Nothing reads it, and their machines would overwrite
-    // each other's.
+    // Global units get no launched marker. Nothing reads it for them, and all their machines would
+    // write the same key.
     const isMovable = job?.requirements.isGlobal === false;
     const isLaunched = isMovable && this.#countsAsLaunched(name, isStarted);
     const state = {

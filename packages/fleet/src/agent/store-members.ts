@@ -1,11 +1,14 @@
-// Probes each member of the store directly. A machine's endpoints are often just one member or a
-// proxy, which reveal nothing about the other members.
+// Probes each member of the store directly. The configured endpoints are not enough, because they
+// are often a single member or a proxy.
 import { Connections } from '@corral/etcd-client';
 import type { EtcdClient, EtcdClientOptions, Exchange, MemberInfo } from '@corral/etcd-client';
 import { systemErrorCode } from '@corral/kit';
 import type { ProbeResult } from '../model/outage.js';
 
-/** A member and, once it has responded there, the URL at which this machine can reach it. */
+/**
+ * A member and the URL at which this machine has verified it. `url` is undefined until the member
+ * has responded.
+ */
 type MemberAddress = { readonly id: string; readonly url: string | undefined };
 
 export class StoreMembers {
@@ -40,8 +43,9 @@ export class StoreMembers {
   }
 
   /**
-   * Verifies the member's ID at each URL. Many members advertise localhost, which may be another
-   * member or none at all, so a refused connection there would prove nothing.
+   * Finds a client URL at which the member responds with its own ID. Many members advertise
+   * localhost, which from here is a different member or nothing. A refused connection there must
+   * not be taken to mean that the member is down.
    */
   async #resolveAddress({ id, clientUrls }: MemberInfo): Promise<MemberAddress> {
     const previousUrl = this.#members.find((member) => member.id === id)?.url;
@@ -68,7 +72,10 @@ export class StoreMembers {
   }
 }
 
-/** Whether the host is reachable but nothing is listening. This must be true for all of its addresses. */
+/**
+ * Whether the host is reachable but nothing is listening on the port. If it has several addresses,
+ * all of them must refuse.
+ */
 function isConnectionRefused(error: unknown): boolean {
   if (error instanceof AggregateError) return error.errors.every(isConnectionRefused);
   return systemErrorCode(error) === 'ECONNREFUSED';

@@ -11,8 +11,8 @@ import type { Snapshots } from './snapshots.js';
 import { unitNotFound } from './units.js';
 
 /**
- * Fetches textual reports about a unit from its machine. The methods resolve with undefined if that
- * machine serves no reports.
+ * Fetches a unit's status and log from the machine that it runs on. The methods resolve with
+ * undefined if that machine does not serve them.
  */
 export interface UnitReports {
   /** The output of `systemctl status`. */
@@ -69,7 +69,10 @@ export function explainResource(snapshots: Snapshots): Resource {
 }
 
 export function reportResources(reports: UnitReports, snapshots: Snapshots): readonly Resource[] {
-  /** Uses the machine named in the query, or else the one on which the unit is placed. */
+  /**
+   * Fetches a report from the machine in the `machineID` query parameter, or else from the one that
+   * the unit is scheduled on.
+   */
   const respondWithReport = async (
     { unit, query }: ApiRequest,
     report: (location: UnitLocation) => Promise<string | AsyncIterable<string> | undefined>,
@@ -79,8 +82,7 @@ export function reportResources(reports: UnitReports, snapshots: Snapshots): rea
     const machineId = query.get('machineID') ?? job.target;
     if (machineId !== undefined) {
       const text = await report({ unit, machineId });
-      // Respond as for an unknown path, so that clients fall back to another way of reaching the
-      // machine.
+      // The machine serves no reports. A 404 makes clients fall back to another way of reaching it.
       if (text === undefined) return errorResponse(404);
       return { status: 200, text: typeof text === 'string' ? text : Readable.from(text) };
     }

@@ -75,7 +75,7 @@ export function machineFromJson(value: unknown): MachineView | undefined {
   };
 }
 
-/** An empty reason means that the unit can run on that machine. */
+/** Encodes an explanation. A machine's reason is the empty string if the unit can run there. */
 export function explanationToJson({ summary, machines }: Explanation): Json {
   const reasons = [...machines].map(([id, reason]) => [id, reason ?? ''] as const);
   return { machines: Object.fromEntries(reasons), summary };
@@ -96,7 +96,7 @@ export function parseTargetState(value: unknown): TargetState | undefined {
   return targetStates.find((state) => state === value);
 }
 
-/** Returns undefined if any option is invalid. A missing list counts as empty. */
+/** Parses a list of unit options. A missing list counts as empty. Returns undefined if any option is invalid. */
 export function optionsFromJson(value: unknown): readonly UnitOption[] | undefined {
   if (value === undefined || value === null) return [];
   if (!Array.isArray(value)) return undefined;

@@ -42,7 +42,10 @@ type MetadataChange = {
   readonly value: string | undefined;
 };
 
-/** Returns all changes, or an error message for the first invalid one. */
+/**
+ * Parses the body of a PATCH request. Returns the metadata changes, or an error message for the
+ * first invalid one.
+ */
 function parseChanges(body: string): readonly MetadataChange[] | string {
   const parsed = parseJsonBody(body);
   if (typeof parsed === 'string') return `unable to decode body: ${parsed}`;

@@ -1,5 +1,5 @@
-// Pagination of the API's lists. A token holds the page size and the next page number, as two
-// little-endian 16-bit integers, so a daemon with a different page size rejects it.
+// Pagination for the API's lists. A page token holds the page size and the next page number, as two
+// little-endian 16-bit integers. A daemon with a different page size rejects the token.
 
 export type Page<T> = { readonly items: readonly T[]; readonly next: string | undefined };
 

@@ -1,16 +1,19 @@
-// Tracks the units that API clients have just stopped. fleetctl 1.0 restarts a unit by stopping it,
-// and then waits until it sees the unit launched. If it polls too late, it waits forever and the
-// unit stays down. The first read after a stop therefore reports the unit as launched.
+// A workaround for fleetctl 1.0, which restarts a unit by stopping it and then waiting until it
+// reads the state "launched". If the unit has already stopped by then, fleetctl waits forever and
+// the unit stays down. The first read after a stop therefore always reports "launched".
 import type { Clock } from '@corral/kit';
 import type { Job, TargetState } from '../model/snapshot.js';
 import type { UnitView } from '../model/views.js';
 
-/** fleetctl 1.0 polls after 250 ms, but takes longer on a busy machine. */
+/**
+ * How long after a stop the first read still reports "launched". fleetctl 1.0 polls after 250 ms,
+ * but can take longer on a busy machine.
+ */
 const firstReadWindowMs = 5_000;
 
 export class RecentStops {
   readonly #clock: Clock;
-  /** For each unit, the deadline for the first read. */
+  /** For each recently stopped unit, the time at which its first-read window ends. */
   readonly #untilMs = new Map<string, number>();
 
   constructor(clock: Clock) {
@@ -30,7 +33,7 @@ export class RecentStops {
     if (isStop) this.#untilMs.set(name, nowMs + firstReadWindowMs);
   }
 
-  /** Returns the unit as the reading client should see it, and uses up the first read. */
+  /** Reports the unit as launched if this is the first read since a recent stop. Otherwise returns it unchanged. */
   adjustForRead(unit: UnitView): UnitView {
     const untilMs = this.#untilMs.get(unit.name) ?? -Infinity;
     this.#untilMs.delete(unit.name);

@@ -49,8 +49,9 @@ export class ApiRequests {
   }
 
   /**
-   * Rejects with FleetError E_FLEET_API if there is no response. Takes no abort signal, because the
-   * request is short and may be needed to clean up an interrupted operation.
+   * Sends a request and buffers the response. Rejects with FleetError E_FLEET_API if there is no
+   * response. It cannot be aborted, because it is short and may be needed to clean up after an
+   * interrupt.
    */
   async exchange(method: string, path: string, body?: unknown): Promise<BufferedResponse> {
     const response = await this.open(method, path, { body });
@@ -58,7 +59,7 @@ export class ApiRequests {
     return { status, age: headers.age, body: await text(response) };
   }
 
-  /** Returns the response as a stream. */
+  /** Sends a request and returns the response as a stream. */
   async open(
     method: string,
     path: string,

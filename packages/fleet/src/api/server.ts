@@ -1,5 +1,5 @@
-// Serves fleet's HTTP API v1 and Corral's extensions on top of a registry. The caller makes it
-// listen where clients expect it, usually on a Unix socket.
+// Serves fleet's HTTP API v1 and Corral's extensions on top of a registry. The caller chooses where
+// the server listens, usually on a Unix socket.
 import type { ServerResponse } from 'node:http';
 import type { Clock, Logger } from '@corral/kit';
 import { describeLimit, errorMessage, noSchemaController } from '@corral/kit';
@@ -66,7 +66,7 @@ export function createFleetApi(options: FleetApiOptions): FastifyInstance {
   return app;
 }
 
-/** A read-only API with only the units' status and log, for the daemons of other machines. */
+/** Creates a read-only API that serves only unit status and logs. The daemons of other machines call it. */
 export function createReportsApi(
   options: Pick<FleetApiOptions, 'clock' | 'logger' | 'version'> & {
     readonly registry: Pick<Registry, 'snapshot'>;
@@ -90,7 +90,8 @@ function createApp({
     bodyLimit: bodyBytesMax,
     exposeHeadRoutes: false,
     forceCloseConnections: true,
-    // Let overlong names through, so that they get the error message for invalid names.
+    // Raise the router's limit, so that an overlong unit name reaches the handler and gets a proper
+    // validation error.
     routerOptions: { maxParamLength: 16_384 },
     frameworkErrors: (error, _request, reply) =>
       void send(reply, errorResponse(400, error.message)),
@@ -162,6 +163,7 @@ function send(
   reply.code(status).headers(headers);
   if (text !== undefined) return reply.type('text/plain; charset=utf-8').send(text);
   if (json === undefined) return reply.send();
-  // Send bytes. For a string, Fastify would add a charset to the content type, which fleet does not do.
+  // Send a Buffer, because for a string Fastify would add a charset to Content-Type, and the
+  // original fleet sends none.
   return reply.type('application/json').send(Buffer.from(JSON.stringify(json)));
 }

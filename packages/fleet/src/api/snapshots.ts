@@ -1,4 +1,4 @@
-// Provides the registry snapshots from which reads are served. Each read takes a new one. The last
+// Provides the registry snapshots that serve API reads. Every read takes a new snapshot. The last
 // one is kept for clients that prefer stale data to an error.
 import type { Clock } from '@corral/kit';
 import type { Registry } from '../registry/registry.js';
@@ -23,7 +23,10 @@ export class Snapshots {
     return snapshot;
   }
 
-  /** A response built from a stale snapshot has an Age header in seconds. (RFC 9111, 5.1) */
+  /**
+   * Builds a response from a new snapshot. If the store is unavailable and the client accepts stale
+   * data, uses the last snapshot and adds an Age header. (RFC 9111, 5.1)
+   */
   async respond(
     request: ApiRequest,
     buildResponse: (snapshot: Snapshot) => ApiResponse | Promise<ApiResponse>,

@@ -47,7 +47,10 @@ export function stateResources(snapshots: Snapshots, pageLimit: number): readonl
   ];
 }
 
-/** Prefers the state on the unit's target machine to a leftover state on its previous machine. */
+/**
+ * Returns a unit's state on its target machine, ignoring any state left over on a previous machine.
+ * Without a target, returns the first state found.
+ */
 function findUnitState({ jobs, states }: Snapshot, unit: string): UnitState | undefined {
   const byMachine = states.get(unit);
   const target = jobs.get(unit)?.target;

@@ -1,5 +1,5 @@
-// A machine on which units may be placed. Tracks the units that are on it, and explains why another
-// unit cannot join them.
+// A machine on which units may be placed. It tracks the units that are already there, and checks
+// whether another one fits.
 import type { Requirements } from '../model/requirements.js';
 import type { Job, Machine } from '../model/snapshot.js';
 import { Occupants } from './occupants.js';
@@ -10,8 +10,8 @@ export class Candidate {
   /** The units that the engine has placed on this machine. */
   readonly placed: Occupants;
   /**
-   * The global units that fit. They yield to units that were here first, and block conflicting
-   * units that come later.
+   * The global units that run here. One is left out if it conflicts with a unit that is already
+   * placed. Once admitted, it keeps conflicting units away.
    */
   globals: Occupants;
   readonly #relations: Relations;
@@ -27,7 +27,7 @@ export class Candidate {
     return this.placed.size + this.globals.size;
   }
 
-  /** Recomputes which of these global units run here. In a conflict, the first by name wins. */
+  /** Recomputes which of the global units can run here. If two of them conflict, the first in name order wins. */
   admitGlobals(globals: readonly Job[]): void {
     this.globals = new Occupants(this.#relations);
     for (const job of globals) if (this.problem(job) === undefined) this.globals.add(job);
@@ -38,7 +38,10 @@ export class Candidate {
     return this.placed.has(name) || this.globals.has(name);
   }
 
-  /** Returns the reason why the unit cannot run here, regardless of where its peers end up. */
+  /**
+   * Returns the reason why the unit cannot run here, or undefined if it can. Does not check whether
+   * its MachineOf= peers are here.
+   */
   problem(job: Job): string | undefined {
     const mismatch = findMachineMismatch(job.requirements, this.machine);
     if (mismatch !== undefined) return mismatch;

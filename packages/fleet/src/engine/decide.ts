@@ -1,5 +1,5 @@
-// Computes the leading engine's tasks, as a pure function of the cluster, the time and the engine's
-// memory.
+// Decides which units the leading engine must place or remove. It is a pure function of the cluster
+// state, the time and the `EngineMemory`.
 import type { Assignments } from '../model/snapshot.js';
 import { explainUnplaced } from './explain.js';
 import { findHoldReason } from './memory.js';
@@ -21,11 +21,14 @@ export type DecisionOptions = MemoryOptions & {
 };
 
 export type Decision = {
-  /** In execution order. */
+  /** The tasks, in the order in which they must run. */
   readonly tasks: readonly Task[];
-  /** For each unit that should run but fits on no machine, the reason. */
+  /** The units that should run but fit on no machine, each with the reason. */
   readonly unplaced: ReadonlyMap<string, string>;
-  /** The reason why units stay placed on machines that are gone. Undefined if there are no such units. */
+  /**
+   * The reason why the engine is not yet moving units off machines that have disappeared. Undefined
+   * if there are no such units.
+   */
   readonly holdReason: string | undefined;
 };
 

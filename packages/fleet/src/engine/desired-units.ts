@@ -1,4 +1,4 @@
-// Computes the units that a machine should currently have, which its agent then converges to.
+// Computes the units that one machine should have. Its agent reconciles the machine with this list.
 import type { Job } from '../model/snapshot.js';
 import { isActive } from './placement.js';
 import type { Cluster } from './placement.js';
@@ -6,9 +6,9 @@ import { Relations } from './relations.js';
 import { Candidate } from './candidate.js';
 
 /**
- * Returns the units that the engine has placed on the machine, followed by the global units that
- * fit, each in name order. Of two conflicting units the first wins. Units in `leaving` beat all
- * others, because they are still running.
+ * Returns the units that are placed on the machine, followed by the global units that fit, each in
+ * name order. If two units conflict, the earlier one wins. Units in `leaving` are still running, so
+ * they also keep out units that conflict with them.
  */
 export function desiredUnitsOn(
   cluster: Cluster,
@@ -25,7 +25,8 @@ export function desiredUnitsOn(
   for (const job of leaving) candidate.placed.add(job);
   for (const job of active) {
     const isHere = job.target === machineId && !job.requirements.isGlobal;
-    // An engine found that the unit fits. Only engines decide whether it still does.
+    // Check only for conflicts. The engine placed the unit here, and only the engine re-evaluates
+    // its other requirements.
     if (isHere && candidate.placed.findConflict(job) === undefined) candidate.placed.add(job);
   }
   candidate.admitGlobals(active.filter(({ requirements }) => requirements.isGlobal));

@@ -34,23 +34,23 @@ export class Engine {
   readonly #unsubscribeView: () => void;
   #memory: EngineMemory = { storeSinceMs: 0, lastSeenMs: new Map() };
   /**
-   * When the store last responded, on both clocks, because only the monotonic one stops while the
-   * machine is suspended.
+   * When the store last responded, on the monotonic and the wall clock. The wall clock is needed to
+   * notice a gap during which the machine was suspended.
    */
   #lastResponse = { nowMs: -Infinity, wallMs: -Infinity };
-  /** The last cluster state that needs no further decisions. */
+  /** The last cluster state that was fully scheduled. Rounds are skipped until the state changes. */
   #settledCluster: Assignments | undefined;
   #wasLeading = false;
   #holdReason: string | undefined;
   #unplaced: ReadonlyMap<string, string> = new Map();
 
-  /** Starts immediately. */
+  /** Creates the engine and starts it immediately. */
   constructor(options: EngineOptions) {
     this.#options = options;
     const { clock, intervalMs, agentTtlMs, leadership, view, logger } = options;
     this.#reconcileTask = new PeriodicTask({
-      // A longer period would look like a store outage.
       clock,
+      // Cap the period, because a longer gap between rounds would look like a store outage.
       periodMs: Math.min(intervalMs, agentTtlMs / 4),
       gatherMs: 0,
       round: () => this.#reconcile(),
@@ -99,7 +99,8 @@ export class Engine {
     const decision = decide(cluster, options);
     this.#logDecision(decision);
     const isDone = await this.#runTasks(decision.tasks);
-    // A hold expires with time, without any change to the cluster, so a held cluster is not settled.
+    // If units are being held on missing machines, keep scheduling. The hold can expire without any
+    // change to the cluster state.
     this.#settledCluster = isDone && decision.holdReason === undefined ? cluster : undefined;
   }
 

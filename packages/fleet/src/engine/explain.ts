@@ -16,7 +16,7 @@ export type Explanation = {
   readonly machines: ReadonlyMap<string, string | undefined>;
 };
 
-/** Returns undefined if the unit does not exist. */
+/** Explains where a unit is placed and why. Returns undefined if the unit does not exist. */
 export function explainUnit(
   snapshot: Pick<Snapshot, 'machines' | 'jobs' | 'lease'>,
   name: string,

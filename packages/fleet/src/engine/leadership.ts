@@ -13,7 +13,10 @@ export class Leadership {
   readonly #ttlMs: number;
   /** The lease's index while this engine holds it. */
   #leaseIndex: number | undefined;
-  /** After taking the lease from another engine, wait until that engine's own lease would have expired. */
+  /**
+   * The earliest time at which this engine may act. After it takes the lease from another engine,
+   * it waits until that engine's lease would have expired.
+   */
   #fromMs = 0;
   #untilMs = 0;
 
@@ -55,7 +58,8 @@ export class Leadership {
   }
 
   async #acquire(previousIndex: number | undefined): Promise<boolean> {
-    // Take the time before the request, because the store may start the TTL at any moment after that.
+    // Compute the expiry before sending the request. The store starts the TTL later, so this
+    // engine's view of the lease ends first.
     const untilMs = this.#clock.now() + this.#ttlMs;
     const isNewest = (await this.#keys.agreeOnVersion(engineVersion)) <= engineVersion;
     const lease = { machineId: this.#machineId, version: engineVersion, ttlMs: this.#ttlMs };

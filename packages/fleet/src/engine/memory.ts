@@ -1,9 +1,10 @@
-// The engine's memory of the cluster, which keeps it from mistaking live machines for lost ones.
-// Their keys expire during a store outage, and half of a cluster rarely fails at once.
+// What an engine remembers between rounds, so that it does not mistake live machines for lost ones.
+// A missing machine is suspect in two cases: a store outage may have expired its key, or more than
+// half of the cluster is missing at once.
 import type { Assignments } from '../model/snapshot.js';
 
 export type EngineMemory = {
-  /** The time since which the store has responded without interruption. */
+  /** The time at which the store became available after the last long outage. */
   readonly storeSinceMs: number;
   /** When each machine was last seen. */
   readonly lastSeenMs: ReadonlyMap<string, number>;
@@ -16,7 +17,10 @@ export type MemoryOptions = {
   readonly agentTtlMs: number;
 };
 
-/** Also records machines that have never been seen but have units placed on them. */
+/**
+ * Updates when each machine was last seen. A machine that has units placed on it but was never seen
+ * counts as seen now.
+ */
 export function updateMemory(
   { machines, jobs }: Assignments,
   options: MemoryOptions,
@@ -28,13 +32,16 @@ export function updateMemory(
   }
   for (const id of machines.keys()) lastSeenMs.set(id, nowMs);
   if (isMinority(machines.size, lastSeenMs.size)) return { ...memory, lastSeenMs };
-  // Machines that disappear together do so within one TTL. Forget older losses, so that a later one
-  // is counted separately.
+  // Forget machines that have been gone for more than one TTL. Machines that fail together vanish
+  // within that time, so a later loss is counted separately.
   const recent = [...lastSeenMs].filter(([, seenAtMs]) => nowMs - seenAtMs < agentTtlMs);
   return { ...memory, lastSeenMs: new Map(recent) };
 }
 
-/** Returns the reason why absent machines may still be alive, or undefined if they can be treated as lost. */
+/**
+ * Returns the reason for leaving units on missing machines, which may still be alive. Returns
+ * undefined if those machines can be treated as lost.
+ */
 export function findHoldReason(
   { machines }: Assignments,
   options: MemoryOptions & { readonly movesInMinority: boolean },

@@ -1,14 +1,14 @@
-// The units on one machine, indexed by conflict pattern. The cost of a conflict check therefore
-// depends on the unit's patterns, and not on the number of units.
+// The units on one machine, indexed by `Conflicts=` pattern so that a conflict check does not have
+// to scan all of them.
 import type { Job } from '../model/snapshot.js';
 import type { Relations } from './relations.js';
 
 export class Occupants {
   readonly #relations: Relations;
   readonly #jobs = new Map<string, Job>();
-  /** For each pattern, the units here that list it in `Conflicts=`. */
+  /** Maps a pattern to the units on this machine that list it in `Conflicts=`. */
   readonly #unitsDeclaring = new Map<string, Set<string>>();
-  /** For each pattern, the units here that it matches. */
+  /** Maps a pattern to the units on this machine whose names match it. */
   readonly #unitsMatching = new Map<string, Set<string>>();
 
   constructor(relations: Relations) {
@@ -71,7 +71,7 @@ function addToIndex(map: Map<string, Set<string>>, text: string, name: string): 
   else names.add(name);
 }
 
-/** A unit does not conflict with itself, although its patterns often match its own name. */
+/** Returns any name other than `self`. A unit's patterns often match its own name, which is not a conflict. */
 function findOther(names: ReadonlySet<string> | undefined, self: string): string | undefined {
   for (const name of names ?? []) if (name !== self) return name;
   return undefined;

@@ -22,8 +22,9 @@ export type Placement = {
 };
 
 /**
- * Units whose machine is gone stay placed on it while `isKept` returns true. A unit displaced
- * through `Replaces=` moves in the round after its replacer has arrived.
+ * Computes the placement of all active units. A unit stays on a missing machine if `isKept` returns
+ * true for that machine. A unit that is displaced by `Replaces=` moves one round after the
+ * replacing unit arrives.
  */
 export function placeUnits(cluster: Cluster, isKept: (machineId: string) => boolean): Placement {
   const active = sortedBy([...cluster.jobs.values()].filter(isActive), ({ name }) => name);
@@ -58,14 +59,14 @@ export function placeUnits(cluster: Cluster, isKept: (machineId: string) => bool
   return { candidates, targets, unplaced, evictions };
 }
 
-/** Whether the unit should be on some machine. A template cannot run, only its instances can. */
+/** Whether the unit should be placed on a machine. Templates never are, because only their instances can run. */
 export function isActive({ name, targetState }: Job): boolean {
   return targetState !== 'inactive' && !isTemplate(name);
 }
 
 /**
- * Removes the units that cannot stay, and returns them with the reason. Of two conflicting units,
- * the later by name goes.
+ * Removes the units that can no longer stay on the machine, and returns them with the reasons. If
+ * two units conflict, the later one in name order is evicted.
  */
 function evict(candidate: Candidate, globals: readonly Job[]): ReadonlyMap<Job, string> {
   const evicted = new Map<Job, string>();
@@ -87,15 +88,15 @@ function evict(candidate: Candidate, globals: readonly Job[]): ReadonlyMap<Job, 
       return missing === undefined ? undefined : `MachineOf=${missing} is not on that machine`;
     })
   ) {
-    // Readmit the global units that had yielded to an evicted unit.
+    // An eviction may have made room for global units that conflicted with the evicted unit.
     candidate.admitGlobals(globals);
   }
   return evicted;
 }
 
 /**
- * Places as many units of a group as possible on one machine, and repeats with the rest. Returns
- * the units that were placed.
+ * Places a group of peers. Picks the machine that fits the most of them, and repeats with the rest.
+ * Returns the units that were placed.
  */
 function placeGroup(group: readonly Job[], candidates: readonly Candidate[]): ReadonlySet<Job> {
   const placedJobs = new Set<Job>();
@@ -131,7 +132,10 @@ function isBetterOffer(offer: Offer, other: Offer): boolean {
   return offer.unitCount < other.unitCount;
 }
 
-/** Places on the candidate those units of a group that fit, each together with the peers that it needs. */
+/**
+ * Adds to the machine each unit of `group` that fits there together with its MachineOf= peers.
+ * Returns the units that were added.
+ */
 function tryPlace(group: readonly Job[], candidate: Candidate): readonly Job[] {
   const jobsByName = new Map(group.map((job) => [job.name, job]));
   return group.flatMap((first) => {

@@ -1,6 +1,6 @@
-// Precomputes which units match the patterns of other units. Each distinct pattern is evaluated
-// once, and only against names with its prefix, because a thousand mutually exclusive instances
-// share a single pattern.
+// Precomputes the `Conflicts=` and `Replaces=` relations between units. Thousands of instances may
+// share one pattern, so each distinct pattern is evaluated only once, and only against names that
+// start with its prefix.
 import type { Pattern } from '../model/pattern.js';
 import type { Job } from '../model/snapshot.js';
 
@@ -12,7 +12,7 @@ export class Relations {
   readonly #conflictPatterns = new Map<string, string[]>();
   readonly #replaced = new Map<string, ReadonlySet<string>>();
   readonly #replacers = new Map<string, string[]>();
-  /** For each unit, a peer that it needs on its machine but also conflicts with. */
+  /** Maps a unit to a MachineOf= peer that it also conflicts with, which makes it impossible to place. */
   readonly #contradictions = new Map<string, string>();
 
   constructor(jobs: readonly Job[]) {
@@ -51,20 +51,20 @@ export class Relations {
     }
   }
 
-  /** Returns a unit that `name` needs on its machine, directly or indirectly, but also conflicts with. */
+  /** Returns a direct or indirect MachineOf= peer of `name` that also conflicts with it, if there is one. */
   contradiction(name: string): string | undefined {
     return this.#contradictions.get(name);
   }
 
-  /** Returns the `Conflicts=` patterns of all units that match `name`. */
+  /** Returns the patterns that match `name`, out of the `Conflicts=` patterns of all units. */
   conflictPatterns(name: string): readonly string[] {
     return this.#conflictPatterns.get(name) ?? [];
   }
 
   /**
-   * Returns the units that displace `name` from their machine. Excludes units in a replacement
-   * cycle with it and units that need it as a peer, because they would keep displacing each other
-   * forever.
+   * Returns the units that evict `name` from their machine through `Replaces=`. A unit is left out
+   * if it is in a replacement cycle with `name` or needs it as a peer, because the two would keep
+   * moving forever.
    */
   replacers(name: string): readonly string[] {
     return this.#replacers.get(name) ?? [];
@@ -99,7 +99,7 @@ function conflictsWith({ requirements }: Job, { name }: Job): boolean {
   return requirements.conflicts.some((pattern) => pattern.matches(name));
 }
 
-/** Returns `from` and all names that can be reached from it. */
+/** Returns `from` and every name that is reachable from it by following the edges in `next`. */
 function reachable(from: string, next: ReadonlyMap<string, Iterable<string>>): ReadonlySet<string> {
   const seen = new Set([from]);
   for (const name of seen) for (const successor of next.get(name) ?? []) seen.add(successor);

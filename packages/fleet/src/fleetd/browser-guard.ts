@@ -1,6 +1,6 @@
 // Protects the TCP API from web pages. Any page in a browser can send requests to this machine,
-// even under its own domain through DNS rebinding. Legitimate programs send no Origin header, and
-// use one of the machine's addresses or names.
+// even under the page's own domain through DNS rebinding. Legitimate clients send no Origin header,
+// and put one of this machine's addresses or names in the Host header.
 import { readFileSync } from 'node:fs';
 import type { RequestListener } from 'node:http';
 import { hostname, networkInterfaces } from 'node:os';
@@ -44,8 +44,8 @@ const formatRemedy = (name: string): string =>
   `use its IP address, or add the name ${name} for that address to its /etc/hosts`;
 
 function isLocalName(name: string, sources: () => NameSources): boolean {
-  // An outsider cannot control these names, because no such domains can be registered. Nodes use
-  // the .corral names.
+  // Names without a dot and .corral names, which nodes use, cannot be registered in public DNS, so
+  // an attacker cannot point them at this machine.
   if (!name.includes('.') || name.endsWith('.corral')) return true;
   const { hostname, addresses, hosts, resolver } = sources();
   const localHostname = hostname.toLowerCase();

@@ -27,7 +27,7 @@ export type FleetdConfig = {
   readonly keyPrefix: string;
   readonly engineIntervalMs: number;
   readonly agentTtlMs: number;
-  /** If empty, the address through which the machine reaches other hosts is used. */
+  /** The address that this machine advertises to others. If empty, it is detected automatically. */
   readonly publicIp: string;
   readonly metadata: ReadonlyMap<string, string>;
   readonly pageLimit: number;
@@ -66,7 +66,10 @@ const flags = new Map([
   ['version', { boolean: true }],
 ]);
 
-/** Throws FleetError E_FLEETD_CONFIG, whose message names the setting and its source. */
+/**
+ * Reads the configuration from the command line, the config file and the environment. For an
+ * invalid setting, throws FleetError E_FLEETD_CONFIG with the setting's name and source.
+ */
 export function readConfig(args: readonly string[], environment: Environment): ConfigResult {
   const parsed = parseGoFlags(args, flags);
   if (!parsed.ok) {
@@ -137,7 +140,7 @@ function loadConfig(file: string | undefined, environment: Environment): FleetdC
   };
 }
 
-/** Accepts `a,b`, or `["a","b"]` as written in config files. */
+/** Parses a list of URLs, written as `a,b` or, in config files, as `["a","b"]`. */
 function parseUrls(setting: Setting): readonly string[] {
   const unbracketedText = setting.text.replace(/^\[(.*)\]$/, '$1');
   const urls = unbracketedText.split(',').map((part) => part.trim().replace(/^"(.*)"$/, '$1'));
@@ -162,7 +165,10 @@ function parsePort(setting: Setting): number {
   throw invalidSetting(setting, `${setting.text} is not a port`);
 }
 
-/** Ignores items without `=`, as fleet does. For a duplicate key, the last value wins. */
+/**
+ * Parses `key=value,key=value`. Items without `=` are ignored, as in fleet. For a duplicate key,
+ * the last value wins.
+ */
 function parseMetadata(text: string): ReadonlyMap<string, string> {
   return new Map(
     text.split(',').flatMap((item) => {
@@ -194,8 +200,8 @@ function parseBoolean(setting: Setting): boolean {
 const msPerUnit: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 };
 
 /**
- * Parses a Go duration such as 30s or 1m30s. The minimum is 2s, because a key's TTL is at least a
- * second and it must be renewed before then.
+ * Parses the agent TTL, a Go duration such as 30s or 1m30s. The minimum is 2s, because etcd TTLs
+ * are whole seconds and keys must be renewed before they expire.
  */
 function parseDuration(setting: Setting): number {
   const parts = [...setting.text.matchAll(/(\d+(?:\.\d+)?)(ms|s|m|h)/g)];

@@ -37,17 +37,21 @@ export type FleetdOptions = {
   >;
   readonly etcd: EtcdClientOptions;
   readonly machineId: string;
-  /** Returns the current address. */
+  /** Returns this machine's current public IP address. */
   readonly publicIp: () => string;
   readonly units: UnitManager;
+  /** Where the fence saves its countdown across daemon restarts. */
   readonly fenceMemory: FenceStorage;
   readonly clock: Clock;
   readonly logger: Logger;
 };
 
-/** A periodic reread, in case a watch hangs on a broken connection. */
+/**
+ * How often to reread the registry even if the watch reports no change, in case it hangs on a
+ * broken connection.
+ */
 const rereadMs = 30_000;
-/** fleet's polling interval when watches are disabled. */
+/** How often to poll the registry when watches are disabled. The original fleet uses the same interval. */
 const pollMs = 5_000;
 
 /** The timeout for probing a store member. It is short enough to allow retries within one TTL. */
@@ -69,7 +73,7 @@ export class Fleetd {
   readonly report: RequestListener = (request, response) =>
     void routeRequest(this.#reportsApi, request, response);
 
-  /** Starts immediately, even if the store is unavailable. */
+  /** Creates the daemon and starts it immediately, even if the store is unavailable. */
   constructor(options: FleetdOptions) {
     const { config, machineId, publicIp, units, clock, logger } = options;
     const { keyPrefix: prefix, agentTtlMs, isWatching, isEngineDisabled } = config;
@@ -156,7 +160,7 @@ export class Fleetd {
     { etcd, view }: { readonly etcd: EtcdClient; readonly view: ClusterView },
   ): Engine {
     const { keyPrefix: prefix, engineIntervalMs: intervalMs, agentTtlMs, movesInMinority } = config;
-    // Key TTLs are whole seconds.
+    // The engine lease lasts five intervals, rounded down because etcd TTLs are whole seconds.
     const ttlMs = Math.max(1, Math.floor((5 * intervalMs) / 1_000)) * 1_000;
     const keys = new LeaseKeys({ etcd, prefix });
     return new Engine({

@@ -1,6 +1,6 @@
-// Stores the start of this machine's fence countdown for the next fleetd. The file is under /run,
-// so a reboot removes it along with the units. The time is stored as uptime, because the wall clock
-// can jump.
+// Saves the start of the fence's countdown to a file, so that a restarted fleetd can resume it. The
+// file is under /run, so a reboot clears it along with the units. The time is stored as system
+// uptime, because the wall clock can jump.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { errorMessage } from '@corral/kit';

@@ -5,10 +5,10 @@ import { FleetError } from '../model/errors.js';
 
 const idFileBytesMax = 64 * 1024;
 
-/** Throws FleetError E_FLEETD_CONFIG. */
+/** Reads the machine ID from `file`. Throws FleetError E_FLEETD_CONFIG if it is missing or invalid. */
 export function readMachineId(file: string): string {
   const id = readText(file).trim();
-  // The ID becomes part of registry keys.
+  // Restrict the characters, because the ID becomes part of registry keys.
   if (/^[\w.:-]+$/.test(id)) return id;
   const reason = id === '' ? 'is empty' : `contains ${JSON.stringify(id.slice(0, 40))}`;
   throw machineIdError(`${file} ${reason}. Run systemd-machine-id-setup to create a new ID`);

@@ -49,7 +49,7 @@ function readConfigOrExit(): FleetdConfig {
   }
 }
 
-/** Throws FleetError E_FLEETD_CONFIG. */
+/** Builds the daemon's options from its configuration. Throws FleetError E_FLEETD_CONFIG. */
 function buildOptions(config: FleetdConfig): FleetdOptions {
   isVerbose = config.isVerbose;
   for (const notice of config.notices) logger.error(notice);
@@ -78,7 +78,10 @@ function startOrExit(config: FleetdConfig): Fleetd {
   }
 }
 
-/** The sockets are kept across a reload, because systemd passes its sockets only once. */
+/**
+ * Opens the API and report sockets. They stay open across a reload, because systemd passes its
+ * sockets only once.
+ */
 async function listen({
   listen: addresses,
   reportsPort,
@@ -112,7 +115,7 @@ async function stop(): Promise<void> {
   process.exit(0);
 }
 
-/** Units keep running, and the new daemon adopts them from the old one. */
+/** Rereads the settings and replaces the daemon. Units keep running, and the new daemon adopts them. */
 async function reload(): Promise<void> {
   if (isStopping) return;
   try {

@@ -14,7 +14,7 @@ export const defaults = {
   etcd_certfile: '',
   etcd_cafile: '',
   etcd_key_prefix: '/_coreos.com/fleet/',
-  // fleet waits 1 s, but an etcd election alone can take that long.
+  // The original fleet's default is 1 s, but an etcd election alone can take that long.
   etcd_request_timeout: '5.0',
   engine_reconcile_interval: '2.0',
   public_ip: '',
@@ -54,7 +54,10 @@ const defaultFile = '/etc/fleet/fleet.conf';
 const fileBytesMax = 1024 * 1024;
 const unsupportedKeys = ['verify_units', 'authorized_keys_file'];
 
-/** The environment overrides the file. Throws FleetError E_FLEETD_CONFIG if the file cannot be read. */
+/**
+ * Reads the settings. Environment variables override the file. Throws FleetError E_FLEETD_CONFIG if
+ * the file cannot be read.
+ */
 export function readSettings(file: string | undefined, environment: Environment): Settings {
   const path = file ?? defaultFile;
   const notices: string[] = [];

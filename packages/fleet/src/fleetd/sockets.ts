@@ -52,12 +52,13 @@ async function listen(handler: RequestListener, listenAddress: ListenAddress): P
     if ('path' in listenAddress) await removeStaleSocket(listenAddress.path);
     await new Promise<void>((resolve, reject) => {
       server.once('error', reject);
-      // As with CoreOS's fleet.socket, anyone who can enter the directory may connect.
+      // Make the socket world-accessible, like CoreOS's fleet.socket. The directory's permissions
+      // control who can connect.
       server.listen({ ...listenAddress, readableAll: true, writableAll: true }, resolve);
     });
     const address = server.address();
-    // Web pages cannot reach a Unix socket, so only TCP needs the guard. A Unix socket's address is
-    // a string, or null if it was inherited.
+    // Only TCP needs the browser guard, because web pages cannot reach a Unix socket. For a Unix
+    // socket, `address` is a string, or null if the socket was inherited.
     const isTcp = address !== null && typeof address === 'object';
     return server.on('request', isTcp ? withBrowserGuard(handler) : handler);
   } catch (error) {
@@ -70,7 +71,10 @@ async function listen(handler: RequestListener, listenAddress: ListenAddress): P
   }
 }
 
-/** A killed daemon leaves its socket file behind, which prevents listening on that path. */
+/**
+ * Removes a socket file left behind by a killed daemon, which would prevent listening on that path.
+ * Throws if another program is still listening there.
+ */
 async function removeStaleSocket(path: string): Promise<void> {
   mkdirSync(dirname(path), { recursive: true });
   const isInUse = await new Promise<boolean>((resolve) => {

@@ -17,7 +17,7 @@ export type MachineReportsOptions = {
   readonly clock: Clock;
 };
 
-/** Needed because a partitioned machine does not respond at all. */
+/** How long to wait for another machine's fleetd. A partitioned machine never responds. */
 const responseTimeoutMs = 5_000;
 /** The exit code for a missing program, from both execFile and a shell. */
 const commandNotFoundCode = 127;
@@ -48,7 +48,10 @@ export class MachineReports implements UnitReports {
     return this.#fetchRemote(location, `log?lines=${lines}&follow=${follow}`, signal);
   }
 
-  /** Returns undefined if the machine serves no reports, as is the case with the original fleetd. */
+  /**
+   * Fetches a report from another machine's fleetd. Returns undefined if it is unreachable or
+   * serves no reports, like the original fleetd.
+   */
   async #fetchRemote(
     { unit, machineId }: UnitLocation,
     endpoint: string,
@@ -82,7 +85,7 @@ export class MachineReports implements UnitReports {
   }
 }
 
-/** Returns undefined if journalctl is not installed. */
+/** Streams a local unit's log from journalctl. Returns undefined if journalctl is not installed. */
 async function readJournal(
   unit: string,
   { lines, follow, signal }: LogOptions,

@@ -4,7 +4,7 @@ import { CodedError } from '@corral/kit';
 export type FleetErrorCode =
   /** The text is not a valid unit file. `details.line` gives the line. */
   | 'E_UNIT_TEXT'
-  /** The unit must not be stored or started. The message gives the reason. */
+  /** The unit was rejected, and cannot be stored or started. The message gives the reason. */
   | 'E_UNIT_REFUSED'
   /** fleetd cannot start with its settings on this machine. The message names the setting to change. */
   | 'E_FLEETD_CONFIG'

@@ -1,13 +1,19 @@
-// Detects a store outage. Without a quorum, no engine can move units off their machines, so the
-// units may keep running. Afterward, engines give all machines a new TTL to reconnect.
+// Detects that the store has lost its quorum. During such an outage no engine can reschedule units,
+// so they can safely keep running. Afterward, engines give all machines a full TTL to reconnect.
 
-/** The result of probing a member directly. A silent member may still be serving other machines. */
+/**
+ * The result of probing one store member. `refused` means that the connection was refused. `silent`
+ * means that there was no usable response, so the member may still be serving other machines.
+ */
 export type ProbeResult = 'has a leader' | 'has no leader' | 'refused' | 'silent';
 
-/** The times of the first and the latest of the consecutive probes that prove an outage. */
+/** A confirmed outage, from the first probe that showed it (`sinceMs`) to the most recent one (`lastSeenMs`). */
 export type Outage = { readonly sinceMs: number; readonly lastSeenMs: number };
 
-/** Takes one probe result per store member. Returns undefined if they do not prove an outage. */
+/**
+ * Starts or extends an outage, given one probe result per store member. Returns undefined if a
+ * majority of the members might still be serving.
+ */
 export function updateOutage(
   previous: Outage | undefined,
   results: readonly ProbeResult[],
@@ -20,7 +26,10 @@ export function updateOutage(
   return provesOutage ? { sinceMs: previous?.sinceMs ?? nowMs, lastSeenMs: nowMs } : undefined;
 }
 
-/** Whether the outage may have expired the keys of live machines, in which case engines wait for them. */
+/**
+ * Whether an outage was long enough for the keys of live machines to expire. Engines then wait for
+ * those machines to reconnect.
+ */
 export function isLongOutage(outageMs: number, agentTtlMs: number): boolean {
   return outageMs >= agentTtlMs / 2;
 }

@@ -19,7 +19,7 @@ const tokenPattern = new RegExp(
 );
 const rangePattern = new RegExp(`(${setMemberPattern})(?:-(${setMemberPattern}))?`, 'gu');
 
-/** Returns undefined if the pattern is malformed. */
+/** Compiles a pattern. Returns undefined if it is malformed. */
 export function parsePattern(text: string): Pattern | undefined {
   const steps: Step[] = [];
   let prefix = '';
@@ -59,8 +59,8 @@ function characterSetStep(set: string, isNegated: boolean): Step {
 }
 
 /**
- * Only the last `*` ever needs to backtrack, so the time is at most proportional to pattern length
- * times name length.
+ * Matches a name against a compiled pattern. Only the most recent `*` is ever backtracked, so this
+ * takes O(pattern length * name length) time.
  */
 function matches(steps: readonly Step[], name: string): boolean {
   let position = 0;

@@ -1,6 +1,6 @@
-// Parses the [X-Fleet] section, which states a unit's requirements for its machine. Parsing is
-// lenient like fleet's, because other clients may have stored the unit. Invalid entries are skipped
-// and listed in `mistakes`, and validation rejects new units that have any.
+// Parses the [X-Fleet] section, which says which machines a unit may run on. As in fleet, parsing
+// is lenient, because another client may have stored the unit. Invalid entries are skipped and
+// listed in `mistakes`, which validation uses to reject new units.
 import { parsePattern } from './pattern.js';
 import type { Pattern } from './pattern.js';
 import { splitUnitName, unitNameProblem } from './unit-name.js';
@@ -11,7 +11,7 @@ export type Requirements = {
   readonly machineId: string | undefined;
   /** Units that must be on the same machine (`MachineOf=`). */
   readonly peers: readonly string[];
-  /** For each key, the allowed values, of which the machine must have one. */
+  /** For each metadata key, the allowed values. The machine must have one of them. */
   readonly metadata: ReadonlyMap<string, ReadonlySet<string>>;
   /** Units that must not be on the same machine. */
   readonly conflicts: readonly Pattern[];
@@ -25,7 +25,10 @@ export type Requirements = {
 
 type RequirementField = 'machineId' | 'peers' | 'metadata' | 'conflicts' | 'replaces' | 'isGlobal';
 
-/** The order follows fleet, which reads the old names first if both are given. */
+/**
+ * Maps each [X-Fleet] option, including legacy names, to its field. If a unit uses several names
+ * for one field, they are read in this order, as in fleet.
+ */
 const fieldByOption: ReadonlyMap<string, RequirementField> = new Map([
   ['X-ConditionMachineOf', 'peers'],
   ['MachineOf', 'peers'],
@@ -40,7 +43,7 @@ const fieldByOption: ReadonlyMap<string, RequirementField> = new Map([
   ['X-ConditionMachineBootID', 'machineId'],
 ]);
 
-/** Reads the requirements of the unit `name`, expanding the specifiers that refer to that name. */
+/** Reads a unit's [X-Fleet] options. Specifiers such as %i are expanded from `name`. */
 export function readRequirements(name: string, options: readonly UnitOption[]): Requirements {
   const mistakes: string[] = [];
   const items = (field: RequirementField): readonly Item[] =>
@@ -74,8 +77,8 @@ export function unknownRequirements(options: readonly UnitOption[]): readonly st
 type Item = { readonly option: string; readonly text: string };
 
 /**
- * Returns the items from all lines of an option. A line holds several quoted items, a single item,
- * or space-separated names.
+ * Collects the values of an option from all of its lines. A line holds one value, several quoted
+ * values, or space-separated unit names.
  */
 function readItems(
   option: string,

@@ -3,14 +3,17 @@
 import type { Requirements } from './requirements.js';
 import type { UnitFile } from './unit-text.js';
 
-/** A unit is only stored (`inactive`), assigned to a machine (`loaded`), or also started there (`launched`). */
+/**
+ * The states that a user can request for a unit: only stored (`inactive`), assigned to a machine
+ * (`loaded`), or also started there (`launched`).
+ */
 export const targetStates = ['inactive', 'loaded', 'launched'] as const;
 export type TargetState = (typeof targetStates)[number];
 
 export type Machine = {
   readonly id: string;
   readonly publicIp: string;
-  /** The metadata that the machine reports, with the changes that users have made since. */
+  /** The metadata that the machine reports, merged with the changes that users have made through the API. */
   readonly metadata: ReadonlyMap<string, string>;
   /** If set, the machine's engine never becomes the leader. */
   readonly isEngineDisabled: boolean;
@@ -36,13 +39,16 @@ export type Job = {
   /** The ID of the machine that has started the unit. */
   readonly launchedOn: string | undefined;
   readonly startRequest: StartRequest | undefined;
-  /** The run that the unit's last start belongs to. */
+  /** The run that the unit's last start belongs to. It records whether a batch unit has already completed. */
   readonly run?: Run;
 };
 
-/** One execution of a unit that exits by itself. It is completed only once, on any machine. */
+/**
+ * One requested execution of a unit that exits by itself. Once any machine has completed it, it is
+ * not repeated.
+ */
 export type Run = {
-  /** Changes whenever the target state changes. */
+  /** Identifies the run. It changes whenever the unit's target state changes. */
   readonly id: string;
   readonly isCompleted: boolean;
 };
@@ -86,9 +92,9 @@ export type Snapshot = Assignments & {
 };
 
 /**
- * Returns how far a unit has progressed toward its target state. `launched` only means that a start
- * was requested, and its `UnitState` tells whether it is running. A global unit has no overall
- * state, and counts as inactive.
+ * Returns a unit's current state, as opposed to its target state. `launched` only means that a
+ * start was requested, and `UnitState` tells whether it is running. A global unit has no overall
+ * state, and is reported as inactive.
  */
 export function currentState(snapshot: Snapshot, { name, target, launchedOn }: Job): TargetState {
   const isReported = snapshot.states.get(name)?.has(target ?? '') === true;

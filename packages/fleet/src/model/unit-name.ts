@@ -25,7 +25,7 @@ export type UnitName = {
   readonly stem: string;
   /** The part before the first `@`, such as `web`. */
   readonly prefix: string;
-  /** Empty for a template, and undefined for a unit that is neither a template nor an instance. */
+  /** The part after the `@`, such as `1`. Empty for a template, and undefined if the name has no `@`. */
   readonly instance: string | undefined;
   /** The template's name, such as `web@.service`, for both an instance and the template itself. */
   readonly template: string | undefined;
@@ -56,7 +56,7 @@ export function withUnitType(name: string): string {
   return unitTypes.includes(type) ? name : `${name}.service`;
 }
 
-/** The name must be valid. */
+/** Splits a valid unit name into its parts. */
 export function splitUnitName(full: string): UnitName {
   const dotIndex = full.lastIndexOf('.');
   const stem = full.slice(0, dotIndex);

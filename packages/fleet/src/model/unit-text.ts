@@ -1,6 +1,6 @@
-// Parses, serializes and hashes unit files as fleet does. fleet keeps continued lines verbatim,
-// with their backslashes, and drops comments, and systemd then reads the result. The hash of a unit
-// depends on these rules, so the parser of @corral/units cannot be used.
+// Parses, serializes and hashes unit files as fleet does. fleet drops comments but keeps
+// continuation lines verbatim, backslashes included, and leaves them for systemd to join. A unit's
+// hash depends on these rules, so the parser in @corral/units cannot be used.
 import { createHash } from 'node:crypto';
 import { FleetError } from './errors.js';
 
@@ -107,8 +107,8 @@ function readContinuedValue(
 }
 
 /**
- * Keeps the newline after a final backslash. Without it, the next option would become a
- * continuation of this one.
+ * Trims a value, but keeps the newline after a trailing backslash. Without it, the next option
+ * would be read as a continuation of this one.
  */
 function normalizeValue(text: string): string {
   const trimmed = text.trim();

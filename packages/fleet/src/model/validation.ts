@@ -6,8 +6,9 @@ import { parseUnitText, unitFile } from './unit-text.js';
 import type { UnitOption } from './unit-text.js';
 
 /**
- * Returns a one-sentence reason why a unit with these options must not be stored, or undefined if
- * it may. `name` must be valid. fleet validates only new units, but replaced ones need it too.
+ * Returns the reason why a unit must be rejected, or undefined if it can be stored. `name` must
+ * already be valid. The original fleet validates only new units, but this also applies to
+ * replacements.
  */
 export function unitProblem(name: string, options: readonly UnitOption[]): string | undefined {
   const textProblem = checkRoundTrip(options);
@@ -22,8 +23,8 @@ export function unitProblem(name: string, options: readonly UnitOption[]): strin
 }
 
 /**
- * Rejects an option that a unit file cannot represent, because it would be read back from the
- * registry as a different one.
+ * Checks that the options survive being written as a unit file and parsed again. Otherwise the
+ * registry would return different options than were stored.
  */
 function checkRoundTrip(options: readonly UnitOption[]): string | undefined {
   const file = unitFile(options);
@@ -42,7 +43,10 @@ function checkRoundTrip(options: readonly UnitOption[]): string | undefined {
   }
 }
 
-/** Limited because every peer is compared with every pattern, both here and whenever the engine places the unit. */
+/**
+ * The maximum number of MachineOf=, Conflicts= and Replaces= entries. Every peer is compared with
+ * every pattern, both here and each time the engine places the unit.
+ */
 const relationsMax = 1_000;
 
 function checkEntryCount({ peers, conflicts, replaces }: Requirements): string | undefined {
@@ -64,7 +68,10 @@ function checkResolvable({ peers, conflicts, replaces }: Requirements): string |
   return undefined;
 }
 
-/** fleet also rejects MachineID with Conflicts, but that combination is harmless. */
+/**
+ * Rejects options that cannot be combined. Unlike fleet, this allows MachineID with Conflicts,
+ * which is harmless.
+ */
 function checkExclusiveOptions(requirements: Requirements): string | undefined {
   const has = {
     MachineID: requirements.machineId !== undefined,

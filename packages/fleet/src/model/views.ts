@@ -25,7 +25,7 @@ export function unitViews(snapshot: Snapshot): readonly UnitView[] {
   return [...snapshot.jobs.values()].map((job) => unitView(snapshot, job));
 }
 
-/** Sorted by unit, then by machine. */
+/** Returns all unit states, sorted by unit and then by machine. */
 export function allStates({ states }: Snapshot): readonly UnitState[] {
   return [...states.values()].flatMap((byMachine) => [...byMachine.values()]);
 }

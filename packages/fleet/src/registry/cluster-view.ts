@@ -1,5 +1,6 @@
-// Keeps a current copy of the store's assignments for all components of a daemon. Rereads them
-// shortly after each change, and periodically in case a watch hangs on a broken connection.
+// A cached copy of the registry's machines and units, shared by a daemon's agent and engine. It is
+// reread shortly after each change, and also periodically in case the watch hangs on a broken
+// connection.
 import { isEtcdError } from '@corral/etcd-client';
 import type { EtcdClient } from '@corral/etcd-client';
 import { PeriodicTask, errorMessage } from '@corral/kit';
@@ -21,8 +22,8 @@ export type ClusterViewOptions = {
 /** Changes within this time are picked up by a single read. */
 const batchDelayMs = 50;
 /**
- * Pause for this multiple of a read's duration, up to a second. Each read fetches all units, so a
- * thousand units that arrive one by one would otherwise keep the machines busy reading.
+ * After a read, pause for this many times its duration, up to one second. Each read fetches all
+ * units, so without the pause a stream of small changes would keep every machine busy reading.
  */
 const restFactor = 9;
 
@@ -47,12 +48,12 @@ export class ClusterView {
     });
   }
 
-  /** Undefined until the store has responded once. */
+  /** The result of the last read. Undefined until the store has responded once. */
   get latest(): Assignments | undefined {
     return this.#latest;
   }
 
-  /** When the read of `latest` started. It includes every change before that time. */
+  /** The time at which the last successful read started. `latest` includes every change made before then. */
   get readAtMs(): number {
     return this.#readAtMs;
   }
@@ -104,9 +105,9 @@ export class ClusterView {
 const eventIndexClearedCode = 401;
 
 /**
- * Resolves on the first change to units or machines at or after `fromIndex`, even a past one, or
- * when `signal` aborts. Ignores a machine marking a unit as launched, because no decision depends
- * on that.
+ * Resolves on the first change to a unit or machine at or after `fromIndex`, or when `signal`
+ * aborts. Changes to a unit's launched marker (job-state) are ignored, because no scheduling
+ * decision depends on them.
  */
 async function waitForChange(options: {
   readonly etcd: Pick<EtcdClient, 'watch'>;

@@ -1,5 +1,5 @@
-// Converts the registry's directories into the parts of a snapshot. An invalid value is skipped and
-// reported, and does not affect the others.
+// Converts the registry's etcd directories into machines, jobs and unit states. An invalid value is
+// skipped and reported, and does not affect the others.
 import type { EtcdNode } from '@corral/etcd-client';
 import { readRequirements } from '../model/requirements.js';
 import type { Job, Machine, Run, StartRequest, UnitState } from '../model/snapshot.js';
@@ -31,8 +31,7 @@ export function readMachines(
   const machines = new Map<string, Machine>();
   for (const entry of sortedChildren(directory)) {
     const node = findChild(entry, 'object');
-    // Metadata set by users outlives the machine's presence, so the directory may exist without
-    // `object`.
+    // The machine is down. Its directory can remain, because it holds metadata that users have set.
     if (node === undefined) continue;
     const machine = decodeMachine(node.value ?? '');
     if (machine?.id !== keyBasename(entry)) {
@@ -63,7 +62,7 @@ export function readJobEntries(
   return sortedChildren(directory).flatMap((entry) => {
     const name = keyBasename(entry);
     const node = findChild(entry, 'object');
-    // A late heartbeat can leave behind the directory of a destroyed unit.
+    // The unit was destroyed, but a late write from an agent has recreated its directory.
     if (node === undefined) return [];
     const hash = decodeJobHash(node.value ?? '');
     const problem = unitNameProblem(name);
@@ -99,7 +98,10 @@ function readStartRequest(node: EtcdNode | undefined): StartRequest | undefined 
   return { generation: node.modifiedIndex, command };
 }
 
-/** Returns the jobs whose unit file is in `files`, by name. Reuses the requirements parsed in an earlier read. */
+/**
+ * Joins each job entry with its unit file, and skips those whose file is missing. Requirements are
+ * reused from `cache.jobs` if the file is unchanged.
+ */
 export function attachUnitFiles(
   entries: readonly JobEntry[],
   cache: {

@@ -34,7 +34,7 @@ export function decodeMachine(text: string): Machine | undefined {
   };
 }
 
-/** `generation` is Corral's extension. fleet ignores unknown fields. */
+/** Encodes a unit's state. The `generation` field is Corral's extension, which the original fleet ignores. */
 export function encodeUnitState(state: UnitState): string {
   const { loadState, activeState, subState, machineId, hash, generation } = state;
   const machineState = {
@@ -64,7 +64,7 @@ export function decodeUnitState(
   };
 }
 
-/** The hash is stored as an array of bytes here, although it is hexadecimal everywhere else. */
+/** Encodes a job. fleet stores the hash as an array of bytes here, although it is hexadecimal everywhere else. */
 export function encodeJob(name: string, hash: string): string {
   return goJson({ Name: name, UnitHash: [...Buffer.from(hash, 'hex')] });
 }
@@ -91,7 +91,7 @@ export function encodeLease(lease: Pick<Lease, 'machineId' | 'version'>): string
   return goJson({ MachineID: lease.machineId, Version: lease.version });
 }
 
-/** Old engines stored only their machine ID. */
+/** Decodes the engine lease. Old engines stored a bare machine ID instead of JSON, which counts as version 0. */
 export function decodeLease(text: string): Pick<Lease, 'machineId' | 'version'> {
   const json = parseObject(text);
   if (json === undefined) return { machineId: text, version: 0 };

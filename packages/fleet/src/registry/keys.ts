@@ -1,5 +1,5 @@
-// Reads and writes the keys under the registry's prefix. An unmet condition is reported as a
-// result, not thrown as an error.
+// Reads and writes the keys under the registry's prefix. A missing key or a failed compare-and-swap
+// is reported in the result instead of thrown.
 import { isEtcdError, isUnmetCondition } from '@corral/etcd-client';
 import type {
   DeleteOptions,
@@ -24,7 +24,7 @@ const refreshWithValueCode = 211;
 export class RegistryKeys {
   readonly #keys: EtcdClient['keys'];
   readonly #prefix: string;
-  /** Undefined until the store has been probed. */
+  /** Whether the store can refresh a TTL without rewriting the value. Undefined until `#canRefresh` has checked. */
   #supportsRefresh: boolean | undefined;
 
   constructor(etcd: Pick<EtcdClient, 'keys'>, prefix: string) {
@@ -32,7 +32,7 @@ export class RegistryKeys {
     this.#prefix = prefix.replace(/\/*$/, '');
   }
 
-  /** Uses a quorum read, so that users immediately see what they wrote through another member. */
+  /** Reads a key. It uses a quorum read, so that users see their own writes even through another member. */
   async read(parts: KeyParts, options: GetOptions = {}): Promise<ReadResult> {
     try {
       const response = await this.#keys.get(this.#path(parts), { quorum: true, ...options });
@@ -42,7 +42,7 @@ export class RegistryKeys {
     }
   }
 
-  /** Returns undefined if the condition in the options is not met. */
+  /** Writes a key. Returns undefined if a precondition such as `prevExist` is not met. */
   async write(
     parts: KeyParts,
     value: string,
@@ -75,9 +75,9 @@ export class RegistryKeys {
   }
 
   /**
-   * Stores older than etcd 2.3 treat a refresh as writing an empty value, and newer ones reject a
-   * refresh that has a value. The first refresh therefore includes its value, which tells them
-   * apart and is harmless to both.
+   * Detects once whether the store supports TTL refreshes, by sending a refresh together with the
+   * value. etcd 2.3 and later reject that. Older stores treat it as a normal write, whereas a
+   * refresh without a value would empty the key.
    */
   async #canRefresh(parts: KeyParts, value: string, ttlMs: number): Promise<boolean> {
     if (this.#supportsRefresh !== undefined) return this.#supportsRefresh;
@@ -92,7 +92,7 @@ export class RegistryKeys {
     return this.#supportsRefresh;
   }
 
-  /** Returns false if the key is missing, or the condition in the options is not met. */
+  /** Deletes a key. Returns false if it is missing, or a precondition such as `prevValue` is not met. */
   async remove(parts: KeyParts, options: DeleteOptions = {}): Promise<boolean> {
     try {
       await this.#keys.delete(this.#path(parts), options);

@@ -22,8 +22,8 @@ export class LeaseKeys {
   }
 
   /**
-   * Acquires the lease if its index is still `previousIndex`, or if it is free when that is
-   * undefined. Returns the new index, or undefined if another engine was faster.
+   * Acquires or renews the lease with a compare-and-swap on `previousIndex`. Without that index,
+   * the lease must be free. Returns the new index, or undefined if another engine got there first.
    */
   async acquire(
     lease: Pick<Lease, 'machineId' | 'version' | 'ttlMs'>,

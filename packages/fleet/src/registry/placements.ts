@@ -10,13 +10,13 @@ export class Placements {
     this.#keys = new RegistryKeys(options.etcd, options.prefix);
   }
 
-  /** Returns false if the unit is already placed on a machine. */
+  /** Assigns a unit to a machine. Returns false if it is already assigned to one. */
   async place(unit: string, machineId: string): Promise<boolean> {
     const parts = ['job', unit, 'target'];
     return (await this.#keys.write(parts, machineId, { prevExist: false })) !== undefined;
   }
 
-  /** Returns false if the unit is no longer on this machine. */
+  /** Unassigns a unit from a machine. Returns false if it is not assigned to that machine. */
   remove(unit: string, machineId: string): Promise<boolean> {
     return this.#keys.remove(['job', unit, 'target'], { prevValue: machineId });
   }

@@ -1,6 +1,5 @@
-// An agent's writes to the registry, which record its machine's presence, its units' states and the
-// units that it has launched. All of these expire when the agent is gone, except the record of a
-// completed run.
+// The registry keys that an agent writes: its machine's presence, its units' states, and which
+// units it has launched. They all have a TTL, except for the record of a completed run.
 import type { EtcdClient } from '@corral/etcd-client';
 import type { Machine, UnitState } from '../model/snapshot.js';
 import { encodeMachine, decodeMachine, encodeUnitState } from './encoding.js';
@@ -26,8 +25,8 @@ export class Presence {
   }
 
   /**
-   * Registers the machine, replacing an entry left by an earlier agent of this machine. Returns
-   * false while another machine has the same ID, as happens with cloned disks.
+   * Registers the machine, replacing any entry left by its earlier agent. Returns false if another
+   * machine is registered with the same ID, as happens with cloned disks.
    */
   async announce(machine: Machine): Promise<boolean> {
     const parts = this.#machineParts();
@@ -50,14 +49,20 @@ export class Presence {
     await this.#keys.remove(this.#machineParts());
   }
 
-  /** Also writes the legacy `state` key for fleet before 0.9, where the last machine to write wins. */
+  /**
+   * Publishes a unit's state on this machine. Also writes the legacy `state/UNIT` key that fleet
+   * read before 0.9, which all machines share.
+   */
   async report(state: UnitState): Promise<void> {
     const encoded = encodeUnitState(state);
     await this.#writeOrRefresh(['state', state.unit], encoded);
     await this.#writeOrRefresh(['states', state.unit, this.#machineId], encoded);
   }
 
-  /** Removes only this machine's state, because other machines may run the same global unit. */
+  /**
+   * Removes this machine's state for the unit. States from other machines are kept, because they
+   * may run the same global unit.
+   */
   async forget(unit: string): Promise<void> {
     this.#written.delete(`state/${unit}`);
     this.#written.delete(`states/${unit}/${this.#machineId}`);
@@ -73,12 +78,12 @@ export class Presence {
     await this.#keys.remove(['job', unit, 'job-state'], { prevValue: this.#machineId });
   }
 
-  /** This key does not expire, so that no other machine repeats this run of the unit. */
+  /** Records that a run of the unit has completed. The key has no TTL, so that no other machine repeats the run. */
   async setCompleted(unit: string, run: string): Promise<void> {
     await this.#keys.write(['job', unit, 'completed'], run);
   }
 
-  /** Refreshes only the TTL if the value is unchanged. */
+  /** Writes a key with the agent's TTL. If the value is unchanged, only the TTL is refreshed. */
   async #writeOrRefresh(parts: KeyParts, value: string): Promise<void> {
     const key = parts.join('/');
     if (this.#written.get(key) === value) await this.#keys.keepAlive(parts, value, this.#ttlMs);

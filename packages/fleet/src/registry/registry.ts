@@ -1,5 +1,5 @@
-// The registry as users see it, with snapshots of the whole cluster and the changes that users may
-// make. Engines and agents write the rest (placements.ts, presence.ts).
+// The registry operations available to users: reading a snapshot of the cluster, and changing units
+// and machine metadata. Engines and agents write through placements.ts and presence.ts.
 import type { EtcdClient } from '@corral/etcd-client';
 import type { Logger } from '@corral/kit';
 import { FleetError } from '../model/errors.js';
@@ -30,7 +30,7 @@ export type NewUnit = {
   readonly targetState: TargetState;
 };
 
-/** Every method rejects with an etcd client error if the store does not respond. */
+/** Every method rejects with an error from the etcd client if the store does not respond. */
 export class Registry {
   readonly #keys: RegistryKeys;
   readonly #lease: LeaseKeys;
@@ -38,7 +38,10 @@ export class Registry {
   readonly #logger: Logger;
   /** The jobs from the last read. */
   #jobs: ReadonlyMap<string, Job> = new Map();
-  /** The modified index of each invalid key that has already been logged. */
+  /**
+   * Maps each invalid key to the modified index at which it was logged, so that each bad value is
+   * logged only once.
+   */
   readonly #loggedBadKeys = new Map<string, number>();
 
   constructor(options: RegistryOptions) {
@@ -89,7 +92,10 @@ export class Registry {
     await this.#keys.write(['job', name, 'target-state'], targetState);
   }
 
-  /** Returns false if the unit does not exist. Rejects with FleetError E_UNIT_REFUSED for a template. */
+  /**
+   * Sets a unit's target state. Returns false if the unit does not exist. Rejects with FleetError
+   * E_UNIT_REFUSED on an attempt to activate a template.
+   */
   async setTargetState(name: string, targetState: TargetState): Promise<boolean> {
     throwIfProblem(templateProblem(name, targetState));
     if (!(await this.#exists(name))) return false;
@@ -98,22 +104,25 @@ export class Registry {
   }
 
   /**
-   * Launches a unit, even one that is already launched. `start` starts it only if it is not
-   * running, and `restart` always does. Returns the generation that the machine will then report in
-   * the unit's state, or undefined if the unit does not exist. Rejects with FleetError
-   * E_UNIT_REFUSED for a template.
+   * Requests a start or restart of a unit, even if it is already launched. `start` has no effect on
+   * a running unit. Returns the request's generation, which the unit's state reports once it is
+   * fulfilled, or undefined if the unit does not exist. Rejects with FleetError E_UNIT_REFUSED for
+   * a template.
    */
   async startUnit(name: string, command: StartRequest['command']): Promise<number | undefined> {
     throwIfProblem(templateProblem(name, 'launched'));
     if (!(await this.#exists(name))) return undefined;
-    // Write the request first. An agent that saw the unit launched without it would start the unit
-    // twice.
+    // Write the start request before the target state. Otherwise an agent could start the unit for
+    // the new state, and then again for the request.
     const request = await this.#keys.write(['job', name, 'generation'], command);
     await this.#keys.write(['job', name, 'target-state'], 'launched');
     return request?.modifiedIndex;
   }
 
-  /** Returns false if the unit does not exist. Its text is kept, because other units may share it. */
+  /**
+   * Deletes a unit, and returns false if it does not exist. Its text stays in the registry, because
+   * other units may share it.
+   */
   async destroyUnit(name: string): Promise<boolean> {
     return (
       isSingleKeySegment(name) && (await this.#keys.remove(['job', name], { recursive: true }))
@@ -121,8 +130,8 @@ export class Registry {
   }
 
   /**
-   * Overrides a machine's own metadata for as long as the registry exists. An undefined `value`
-   * removes the key.
+   * Overrides one metadata key of a machine. The override is permanent, and survives restarts of
+   * the machine. An undefined `value` hides the key.
    */
   async setMachineMetadata(
     machineId: string,
@@ -146,7 +155,10 @@ export class Registry {
   };
 }
 
-/** Any other name would address a key that does not belong to a unit. */
+/**
+ * Whether `name` is safe to use as one segment of a key. An empty name, ".", ".." or a slash would
+ * address a different key.
+ */
 function isSingleKeySegment(name: string): boolean {
   return !/^\.{0,2}$|\//.test(name);
 }

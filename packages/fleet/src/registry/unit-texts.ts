@@ -48,7 +48,10 @@ export class UnitTexts {
   }
 }
 
-/** Applies no line limit, because other clients may have stored lines that are too long for new units. */
+/**
+ * Decodes a stored unit text. The line length limit is not applied, because other clients may have
+ * stored longer lines.
+ */
 function decodeUnitFile(node: EtcdNode): UnitFile | undefined {
   const text = decodeUnitText(node.value ?? '');
   if (text === undefined) return undefined;

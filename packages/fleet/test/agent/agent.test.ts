@@ -86,7 +86,7 @@ describe('Agent', () => {
     await cluster.registry.setTargetState('a.service', 'loaded');
     await vi.waitFor(
       async () => {
-        // Use small steps, because the grace period is short.
+        // Advance in small steps, so that the 500 ms grace period is not skipped.
         await cluster.clock.advance(10);
         expect(await readStates('a.service')).toEqual(['m1 loaded inactive']);
       },
@@ -337,7 +337,7 @@ describe('an agent that cannot reach the store', () => {
       await cluster.unplace('a.service', 'm1');
       await cluster.place('a.service', target);
 
-      // The heartbeat recovers before the agent can read the current placements.
+      // Let heartbeats succeed again, but keep blocking reads of the unit placements.
       connection.isCut = false;
       connection.cutKeys = /\/job$/;
       await cluster.advance(11_000, connection);

@@ -9,8 +9,8 @@ import { StoreMembers } from '../../src/agent/store-members.js';
 type Stub = { readonly url: string; leader: () => number | undefined; stop(): Promise<void> };
 
 /**
- * Starts a stub member with this ID. Leader requests get the status from `leader`, or no response
- * if that is undefined.
+ * Starts a stub etcd member with this ID. It responds to /v2/members/leader with the HTTP status
+ * that `leaderStatus` returns, or hangs if that is undefined.
  */
 async function startStub(id: string): Promise<Stub> {
   const server = createServer((request, response) => {

@@ -1,4 +1,4 @@
-// The API's extensions to fleet's, with fake unit reports in place of a daemon's.
+// Corral's extensions to the fleet API. Unit status and logs come from a fake `UnitReports`.
 import { once } from 'node:events';
 import { request } from 'node:http';
 import type { IncomingMessage } from 'node:http';

@@ -259,7 +259,10 @@ describe('units on a lost machine', () => {
       ...fullCluster,
       machines: new Map([...fullCluster.machines].filter(([id]) => ids.includes(id))),
     });
-    /** Observes the given machines at the given times, and decides at the last one. */
+    /**
+     * Replays a timeline of which machines are up, as [time, machine IDs] pairs, and returns the
+     * decision at its end.
+     */
     const observeAndDecide = (
       times: readonly (readonly [number, readonly string[]])[],
       overrides: Partial<DecisionOptions> = {},

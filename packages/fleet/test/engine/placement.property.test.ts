@@ -1,5 +1,5 @@
-// Properties that hold for every cluster, checked against simple reference rules that compare all
-// pairs of units.
+// Property tests of unit placement on random clusters. The results are checked against brute-force
+// rules that compare every pair of units.
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { decide } from '../../src/engine/decide.js';
@@ -73,7 +73,7 @@ function requiredPeers(job: Job, { jobs }: Assignments): readonly Job[] {
   return [...reached];
 }
 
-/** Ignores `Replaces=` and templates. */
+/** A brute-force check of whether the unit can run on machine `id`. It ignores `Replaces=` and templates. */
 function fits(job: Job, id: string, assignments: Assignments): boolean {
   const { machineId, metadata, peers } = job.requirements;
   const machine = assignments.machines.get(id);
@@ -101,7 +101,7 @@ it('never places conflicting units together, or any unit on an absent machine', 
   );
 });
 
-/** A unit that would displace the unit that its own peer needs. */
+/** An edge case: e needs a@1, which needs b, but e also replaces b. */
 const needsWhatItReplaces = buildCluster(
   { m1: {} },
   {
@@ -111,7 +111,7 @@ const needsWhatItReplaces = buildCluster(
   },
 );
 
-/** A unit whose peer needs a global unit that conflicts with the first unit. */
+/** An edge case: a@3 needs b, which needs the global a@1, but a@3 also conflicts with a@1. */
 const needsWhatItExcludes = buildCluster(
   { m1: {} },
   {
@@ -140,7 +140,7 @@ it('places every unit that fits within two rounds, and eventually stops moving u
         .filter((job) => !isReplaced(job))
         .flatMap((job) => [...after.machines.keys()].filter((id) => fits(job, id, after)));
       expect(fittingMachines).toEqual([]);
-      // A displaced unit may in turn displace another on its new machine.
+      // Allow more rounds, because a displaced unit may in turn displace another on its new machine.
       const settled = names.reduce(runRound, after);
       expect(runRound(settled)).toEqual(settled);
     }),
@@ -149,8 +149,8 @@ it('places every unit that fits within two rounds, and eventually stops moving u
 });
 
 /**
- * Two global units, one of which yields to the other once a third unit is gone. A new unit
- * conflicts with the one that yields.
+ * An edge case: evicting a@1 admits the global a@2, which pushes out the global b. The new unit a@3
+ * conflicts only with b.
  */
 const yieldsToAnotherGlobal = buildCluster(
   { m2: {} },

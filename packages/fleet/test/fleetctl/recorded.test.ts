@@ -24,8 +24,8 @@ const recorded = readFileSync(join(import.meta.dirname, 'recorded.txt'), 'utf8')
   });
 
 /**
- * Turns an argument that names a test unit file into its path, because fleetctl resolves files
- * relative to its working directory.
+ * Expands the name of a test unit to its full path, because fleetctl would look for the file in its
+ * working directory.
  */
 function resolveUnitPath(arg: string): string {
   return /^(a|g|w@\d|z)(\.service)?$/.test(arg) ? join(unitsDir, arg) : arg;

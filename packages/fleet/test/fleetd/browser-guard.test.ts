@@ -1,4 +1,4 @@
-// The API on a TCP port, as requested by programs and by web pages.
+// The browser guard on the TCP API, which must accept programs and reject web pages.
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';

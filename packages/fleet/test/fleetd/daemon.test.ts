@@ -86,7 +86,7 @@ it('spreads 100 units over five machines, which then send under 20 requests per 
   const advanceSeconds = async (seconds: number): Promise<void> => {
     for (let second = 0; second < seconds; second += 1) {
       await clock.advance(1_000);
-      // These reads complete after the requests that this second has triggered.
+      // Wait for the requests that this second triggered, by queuing quorum reads behind them.
       await client().keys.get('', { quorum: true });
       await client().keys.get('', { quorum: true });
     }

@@ -31,7 +31,8 @@ beforeEach(async () => {
   dir = createTempDir();
   const scripts = {
     systemctl: 'echo "systemctl $*"; exit 3',
-    // With --follow, runs until it is killed. Writes its pid before its first line.
+    // With --follow, the fake runs until it is killed. It writes its PID to a file before printing
+    // anything.
     journalctl: `case $* in *--follow) echo $$ >${dir}/pid;; esac
       echo "journalctl $*"; case $* in *--follow) exec sleep 60;; esac`,
   };
@@ -44,7 +45,7 @@ beforeEach(async () => {
 });
 afterEach(() => void vi.unstubAllEnvs());
 
-/** Returns the reports client of a second machine, which queries the unit's machine. */
+/** Serves m1's reports over HTTP, and returns the `MachineReports` of another machine that fetches them. */
 async function connectRemotely(): Promise<MachineReports> {
   const { registry } = cluster;
   const apiOptions = { registry, clock: systemClock, logger: silentLogger, version: '1.0.0' };

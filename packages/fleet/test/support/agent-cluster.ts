@@ -1,4 +1,4 @@
-// Test machines that each run a real agent, with fake units and a manual clock.
+// A test cluster whose machines each run a real agent, with fake units and a manual clock.
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import { FakeUnits } from '@corral/units/testing';
 import { vi } from 'vitest';
@@ -14,7 +14,7 @@ import { buildMachine } from './builders.js';
 
 const agentTtlMs = 30_000;
 
-/** `FakeUnits` starts a unit only if it is down, so a restart must stop it first. */
+/** Adds restart support to `FakeUnits`, which ignores a start of a running unit. */
 class RestartableUnits extends FakeUnits {
   override async command(command: string, unit: string): Promise<string> {
     if (command === 'restart') await this.stop(unit);
@@ -29,7 +29,7 @@ export type TestMachine = {
   readonly log: RecordingLog;
   /** The results that the machine gets when it probes the store's members. */
   readonly store: { probeResults: readonly ProbeResult[] };
-  /** Ends the agent, leaving its units untouched. */
+  /** Simulates a crash of the agent, which leaves its units running. */
   crash(): Promise<void>;
 };
 
@@ -97,7 +97,7 @@ export class AgentCluster extends TestCluster {
         await this.clock.advance(100);
         await assertion();
       },
-      // A busy machine needs several real seconds for one minute on the manual clock.
+      // On a busy machine, one simulated minute can take several real seconds.
       { timeout: 30_000, interval: 10 },
     );
   }

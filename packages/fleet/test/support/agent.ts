@@ -1,5 +1,5 @@
-// A fake agent and engine for one machine. It places all units on that machine and follows the
-// registry. The test decides what a launched unit does.
+// A fake agent and engine for one machine. It places every unit on that machine and reports the
+// state that the registry asks for. Tests can override the state of a launched unit.
 import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '@corral/kit';
 import type { Job, Snapshot, UnitState } from '../../src/model/snapshot.js';
@@ -7,9 +7,12 @@ import type { TestCluster } from './cluster.js';
 
 export class TestAgent {
   readonly machineId: string;
-  /** State overrides for launched units that should not simply be running. Cleared when the unit stops. */
+  /**
+   * The states to report for launched units instead of "active running". An entry is cleared when
+   * its unit stops.
+   */
   readonly outcomes = new Map<string, Partial<UnitState>>();
-  /** Units to leave without a machine. */
+  /** Units that the fake engine leaves unscheduled. */
   readonly unplaced = new Set<string>();
   /** The actions taken, such as "start a.service". */
   readonly actions: string[] = [];
@@ -53,7 +56,10 @@ export class TestAgent {
     }
   }
 
-  /** Writes only what differs from the registry, because most rounds have no changes. */
+  /**
+   * Reconciles one unit. It writes only values that differ from the registry, because most rounds
+   * change nothing.
+   */
   async #reconcile(job: Job, { states }: Snapshot): Promise<void> {
     const { name, targetState, target, launchedOn, requirements } = job;
     const reported = states.get(name)?.get(this.machineId);

@@ -47,7 +47,7 @@ export function buildCluster(
   };
 }
 
-/** Returns the cluster after the tasks, enforcing the same preconditions as the store. */
+/** Applies the engine's tasks to a cluster. Throws if a task violates a precondition that the store would check. */
 export function applyTasks(cluster: Assignments, tasks: readonly Task[]): Assignments {
   const jobs = new Map(cluster.jobs);
   for (const { kind, unit, machineId } of tasks) {

@@ -47,7 +47,10 @@ export class FleetctlFixture {
     return new FleetctlFixture(cluster, agent, api);
   }
 
-  /** Arguments that start with "./" refer to files in `dir`. */
+  /**
+   * Runs a fleetctl command line against the fixture's API. Arguments that start with "./" refer to
+   * files in `dir`.
+   */
   run(line: string, io: Partial<Io> = {}): Promise<RunResult> {
     const args = line.split(' ').map((arg) => arg.replace(/^\.\//, `${this.dir}/`));
     return fleetctl(['--endpoint', `unix://${this.api.socket}`, ...args], io);

@@ -7,7 +7,7 @@ import { runFleetctl } from '../../src/fleetctl/run.js';
 
 const speedup = 20;
 
-/** Runs faster than real time, for behavior that takes several seconds. */
+/** A clock that runs 20 times faster than real time, for testing behavior that takes several seconds. */
 export const fastClock: Clock = {
   now: () => systemClock.now() * speedup,
   wallTime: () => systemClock.wallTime(),

@@ -6,7 +6,7 @@ import type { EtcdClient } from '@corral/etcd-client';
 export class StoreConnection {
   readonly etcd: Pick<EtcdClient, 'keys' | 'watch'>;
   isCut = false;
-  /** Only requests for matching keys fail. */
+  /** If set, requests for matching keys fail even when `isCut` is false. */
   cutKeys: RegExp | undefined;
   #inFlight = 0;
 
@@ -21,7 +21,7 @@ export class StoreConnection {
     this.etcd = { keys, watch: (key, options) => client.watch(key, options) };
   }
 
-  /** Resolves when no request is in flight, including follow-ups to the last response. */
+  /** Resolves when no request is in flight, and the last response has not triggered another one. */
   async waitUntilIdle(): Promise<void> {
     for (let idleIterations = 0; idleIterations < 5; idleIterations += 1) {
       await setImmediate();

@@ -28,17 +28,20 @@ export interface Call {
   readonly deadline: number | undefined;
   readonly socket: Socket;
   /**
-   * Called once if the call ends for a reason outside the method: the client canceled, the deadline
-   * passed, the connection closed, a message could not be read or sent, or a stream callback threw.
-   * Anything that the call sends afterwards is dropped. A method that returned a `LongMessage` is
-   * notified for as long as that message is being sent.
+   * Called once if the call ends before the method has finished it: the client canceled, the
+   * deadline passed, the connection closed, a message could not be read or sent, or a stream
+   * callback threw. Anything that the call sends afterwards is dropped. It can also be called while
+   * a `LongMessage` that the method returned is still being sent.
    */
   onCancel: (() => void) | undefined;
 }
 
 /** A call with any number of messages in both directions. Set its callbacks before the method returns. */
 export interface StreamCall extends Call {
-  /** `message` is a view of the socket's read buffer, so copy anything that is kept for long. */
+  /**
+   * Called for each request message. `message` is a view of the socket's read buffer, so copy any
+   * part that you keep for long.
+   */
   onMessage: ((message: Buffer) => void) | undefined;
   /** Called when the client has finished sending. It may still be waiting for messages. */
   onHalfClose: (() => void) | undefined;
@@ -57,9 +60,10 @@ export interface StreamCall extends Call {
 }
 
 /**
- * A unary method should return synchronously if it can, because a promise costs time. It throws or
- * rejects with a `GrpcError`. Any other error is logged, and the client gets status 13 (INTERNAL).
- * `request` is a view of the socket's read buffer, so copy anything that is kept for long.
+ * A method with one request and one response. It should return synchronously if it can, because a
+ * promise is slower. To fail the call, throw or reject with a `GrpcError`. Any other error is
+ * logged, and the client gets status 13 (INTERNAL). `request` is a view of the socket's read
+ * buffer, so copy any part that you keep for long.
  */
 export type UnaryMethod = {
   readonly unary: (request: Buffer, call: Call) => UnaryResponse | Promise<UnaryResponse>;

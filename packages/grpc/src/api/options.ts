@@ -1,4 +1,4 @@
-// The options of a connection, and the handle that its owner gets.
+// The options for serving a gRPC connection, and the handle that `serveGrpc` returns.
 import type { Socket } from 'node:net';
 import type { Clock } from '@corral/kit';
 import type { Metadata, Services } from './methods.js';
@@ -8,7 +8,7 @@ export const defaultMessageBytesMax = 2 * 1024 * 1024;
 export type GrpcOptions = {
   readonly services: Services;
   readonly clock: Clock;
-  /** Receives the errors that are not a `GrpcError`, which must not be shown to clients. */
+  /** Called with any error that is not a `GrpcError`. The text of such errors is never sent to clients. */
   readonly onError: (error: unknown, path: string) => void;
   /**
    * Called for each call of a registered method. The observer that it returns is notified of the
@@ -18,8 +18,9 @@ export type GrpcOptions = {
   /** Handles requests that are not gRPC. Without a handler, their streams are reset. */
   readonly http?: HttpHandler;
   /**
-   * A larger request message is rejected with status 8 (RESOURCE_EXHAUSTED), and a non-gRPC body of
-   * more than twice this size with 413. Default: 2 MiB.
+   * The size limit for a request message. A larger one is rejected with status 8
+   * (RESOURCE_EXHAUSTED). A non-gRPC body may be twice as large before it is rejected with 413.
+   * Default: 2 MiB.
    */
   readonly messageBytesMax?: number;
   /**
@@ -35,8 +36,8 @@ export type GrpcOptions = {
    */
   readonly keepaliveTimeoutMs?: number;
   /**
-   * As with Go's servers, clients that ping more often than this are disconnected. Default: 0,
-   * which allows anything short of a flood.
+   * The minimum interval between a client's pings. As with Go's servers, a client that keeps
+   * pinging more often is disconnected. Default: 0, which leaves only the flood limit.
    */
   readonly pingIntervalMinMs?: number;
 };

@@ -1,9 +1,12 @@
-// The size limit on messages that etcd's server sends, including those to its own JSON gateway.
+// The size limit on messages that etcd sends. It also applies to responses of the v3 JSON gateway.
 import { GrpcError, grpcStatus } from './status.js';
 
 const sentBytesMax = 2 ** 31 - 1;
 
-/** Returns the error that a client gets if a message of this length is too large to send. */
+/**
+ * Returns the error to report to the client if a message of this length is too large to send, and
+ * otherwise undefined.
+ */
 export function checkSendLength(length: number): GrpcError | undefined {
   if (length <= sentBytesMax) return undefined;
   const sizes = `(${length} vs. ${sentBytesMax})`;

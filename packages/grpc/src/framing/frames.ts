@@ -43,7 +43,10 @@ export const settingId = {
 } as const;
 
 export const frameHeadBytes = 9;
-/** Every peer accepts frames of this size. Larger ones are not needed, and short frames let streams interleave. */
+/**
+ * The largest frame payload that is sent or accepted. Every HTTP/2 peer supports this size, and
+ * short frames let streams interleave.
+ */
 export const frameBytesMax = 16_384;
 export const windowMax = 2 ** 31 - 1;
 /** The initial window of a connection, and of a stream unless SETTINGS changes it. */
@@ -64,7 +67,7 @@ export function protocolError(message: string): ConnectionError {
   return new ConnectionError(http2Error.protocol, message);
 }
 
-/** Returns the range of a DATA or HEADERS payload without its padding, if `flags` indicate any. */
+/** Returns the start (`begin`) and `end` offsets of a DATA or HEADERS payload, excluding any padding. */
 export function stripPadding(
   flags: number,
   bytes: Buffer,

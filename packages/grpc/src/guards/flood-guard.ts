@@ -2,7 +2,10 @@
 import type { Clock } from '@corral/kit';
 import { ConnectionError, http2Error } from '../framing/frames.js';
 
-/** Far above what any client needs, even one that cancels every call it makes. */
+/**
+ * The limit on counted frames per `periodMs`. It is far above what any client needs, even one that
+ * cancels every call it makes.
+ */
 const framesMax = 2_000;
 const periodMs = 1_000;
 
@@ -15,7 +18,10 @@ export class FloodGuard {
     this.#clock = clock;
   }
 
-  /** Counts a frame that demands a reply or wastes work. `weight` is its relative cost. */
+  /**
+   * Counts a frame that requires a reply or wastes work, and throws if there are too many. `weight`
+   * is the frame's relative cost.
+   */
   count(frameName: string, weight = 1): void {
     this.#frames += weight;
     if (this.#frames < framesMax) return;

@@ -1,9 +1,12 @@
-// Limits how often a client may ping, with the same rules as Go's servers. A program that pings too
-// often therefore loses its calls here just as it would there (grpc-go, http2_server.go).
+// Limits how often a client may ping, using the rules of grpc-go (http2_server.go). A client that
+// pings too often is therefore disconnected just as it would be by etcd.
 
 /** The number of too-frequent pings that are tolerated. The count resets when the server sends on a stream. */
 const strikesMax = 2;
-/** The minimum interval while there are no calls, when a client has no reason to check the connection. */
+/**
+ * The minimum interval between pings while no call is in progress. It is long because an idle
+ * client has no reason to check the connection.
+ */
 const idleIntervalMs = 2 * 60 * 60 * 1_000;
 
 export class PingPolicy {

@@ -4,7 +4,10 @@ import { decodeHuffman } from './huffman.js';
 import { staticTable } from './static-table.js';
 import type { HeaderField } from './static-table.js';
 
-/** A header block cannot be decoded. The table is then out of sync, so the connection must close. */
+/**
+ * Thrown when a header block cannot be decoded. The HPACK table is then out of sync with the
+ * peer's, so the connection must close.
+ */
 export class HpackError extends Error {
   /** Whether the block is valid but exceeds the size limit. */
   readonly isTooLarge: boolean;
@@ -18,7 +21,7 @@ export class HpackError extends Error {
 
 const invalidNamePattern = /[^!-@[-~]|^$/;
 const invalidValuePattern = /[\0\r\n]/;
-/** The size that HPACK adds to each field's name and value. */
+/** The bytes that HPACK adds to the length of a field's name and value to compute its size (RFC 7541, 4.1). */
 const fieldOverhead = 32;
 
 export class HpackDecoder {
@@ -88,7 +91,7 @@ export class HpackDecoder {
       dynamicIndex < 0
         ? staticTable[index]
         : this.#entries[this.#entries.length - 1 - dynamicIndex];
-    // An index beyond the oldest entry finds a cleared slot or none at all.
+    // An index past the oldest entry hits an evicted slot or falls outside the array.
     if (field === undefined) throw new HpackError(`no header field has index ${index}`);
     return field;
   }
@@ -142,8 +145,8 @@ export class HpackDecoder {
       if (oldest !== undefined) this.#tableBytes -= fieldSize(oldest);
       this.#entries[this.#first++] = undefined;
     }
-    // Compact only when more than half of the slots are cleared, which keeps the amortized cost
-    // constant.
+    // Shrink the array only when more than half of its slots are evicted, which keeps the amortized
+    // cost constant.
     if (this.#first > 64 && this.#first * 2 > this.#entries.length) {
       this.#entries = this.#entries.slice(this.#first);
       this.#first = 0;

@@ -1,5 +1,5 @@
-// Encodes header blocks without the dynamic table. Response headers are few and short, and a block
-// that is encoded once can be reused on every connection.
+// Encodes HPACK header blocks. The dynamic table is not used: response headers are few and short,
+// and without it an encoded block can be reused on every connection.
 import { staticTable } from './static-table.js';
 
 /** Encodes a header block. Names must be lowercase, and characters beyond latin1 lose their upper bits. */

@@ -26,9 +26,11 @@ const codeLengths = [
 ];
 
 /**
- * Lookup tables of 256 entries, one for each whole-byte prefix of a code. The entry for the next
- * eight bits is `byte << 4 | bits used` if a code ends within them, `-table` if the code continues
- * in another table, and 0 if no code matches.
+ * Decoding tables of 256 entries each, stored in one array and indexed by the next eight bits of
+ * input. An entry is one of:
+ * - `byte << 4 | bitsUsed`, if a code ends within these bits.
+ * - The negated offset of the next table, if the code is longer.
+ * - 0, if no code matches.
  */
 const lookupTables = buildLookupTables();
 /** A reusable output buffer that grows on demand. The limit on header lists bounds its size. */

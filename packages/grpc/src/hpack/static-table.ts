@@ -3,11 +3,14 @@
 export type HeaderField = {
   readonly name: string;
   readonly value: string;
-  /** Whether the field is valid: no capitals in the name, and no line breaks. Computed once per table entry. */
+  /**
+   * Whether the field is valid: no uppercase letters in the name, and no line breaks in the value.
+   * Stored so that a table entry is validated only once.
+   */
   readonly isSound: boolean;
 };
 
-/** Alternating names and values, starting at index 1. */
+/** The static table's names and values, alternating, starting with entry 1. */
 // prettier-ignore
 const namesAndValues = [
   ':authority', '', ':method', 'GET', ':method', 'POST', ':path', '/', ':path', '/index.html',
@@ -25,7 +28,7 @@ const namesAndValues = [
   'www-authenticate', '',
 ];
 
-/** Index 0 is unused. */
+/** The static table by HPACK index. Index 0 is unused. */
 export const staticTable: readonly (HeaderField | undefined)[] = [
   undefined,
   ...namesAndValues.flatMap((name, i) =>

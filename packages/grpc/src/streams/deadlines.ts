@@ -1,5 +1,5 @@
-// Expires calls whose deadline has passed. One timer serves the whole connection, because most
-// calls finish long before their deadline, and a timer per call would cost more than the response.
+// Expires calls whose deadline has passed. One timer serves the whole connection. Most calls finish
+// long before their deadline, and a timer for each would cost more than handling the call.
 import type { Clock, Timer } from '@corral/kit';
 
 type Expirable = { readonly deadline: number | undefined; expire(): void };

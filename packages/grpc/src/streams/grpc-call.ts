@@ -21,7 +21,7 @@ export class GrpcCall extends Stream implements StreamCall {
   onMessage: ((message: Buffer) => void) | undefined = undefined;
   onHalfClose: (() => void) | undefined = undefined;
   onDrain: (() => void) | undefined = undefined;
-  /** Whether the status has been sent or queued after the data, or the call was canceled. */
+  /** Whether the call is over: its status has been sent or queued, or it was canceled. */
   isFinished = false;
   readonly #host: StreamHost;
   readonly #head: RequestHead;
@@ -29,7 +29,7 @@ export class GrpcCall extends Stream implements StreamCall {
   #request: Buffer | undefined = undefined;
   #reader: MessageReader | undefined = undefined;
   #hasSentHeaders = false;
-  /** Cleared once it has been notified of the end. */
+  /** Set to undefined once `ended` has been called, so that it is called only once. */
   #observer: CallObserver | undefined;
   /** Whether the call sends a `LongMessage`, which is generated while it is being sent. */
   #hasLongMessage = false;
@@ -116,8 +116,8 @@ export class GrpcCall extends Stream implements StreamCall {
   }
 
   /**
-   * Generating a message failed. The client already has the headers and part of the message, and
-   * gets the status after them.
+   * Called when generating a `LongMessage` fails. The client already has the headers and part of
+   * the message, so the error is sent as trailers.
    */
   handleGenerateError(error: unknown): void {
     this.#discardOutput();
@@ -202,7 +202,7 @@ export class GrpcCall extends Stream implements StreamCall {
     this.#reportMemory();
   }
 
-  /** Ends the call and returns false if the message is longer than any client accepts. */
+  /** Checks the message against the send size limit. If it is too long, fails the call and returns false. */
   #isSendable(message: Uint8Array | LongMessage): boolean {
     if (!(message instanceof Uint8Array)) this.#hasLongMessage = true;
     const rejection = checkSendLength(message.length);
@@ -218,7 +218,8 @@ export class GrpcCall extends Stream implements StreamCall {
 
   /** Drops the queued data and the status that follows it. */
   #discardOutput(): void {
-    // A method that has finished needs no cancel notification, unless it is still generating a message.
+    // Skip `onCancel` if the method has already finished, unless it is still generating a
+    // `LongMessage`.
     if (this.isFinished && !this.#hasLongMessage) this.onCancel = undefined;
     this.isFinished = false;
     this.clearQueue();
@@ -250,7 +251,7 @@ export class GrpcCall extends Stream implements StreamCall {
     }
   }
 
-  /** Fails the call and notifies the method, which did not end the call itself. */
+  /** Fails the call and then calls `onCancel`, so that the method learns that its call has ended. */
   #abort(error: unknown): void {
     this.#failWith(error);
     this.#notifyCanceled();

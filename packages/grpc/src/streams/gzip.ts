@@ -3,7 +3,10 @@ import { gunzipSync } from 'node:zlib';
 import { errorMessage, systemErrorCode } from '@corral/kit';
 import { GrpcError, grpcStatus } from '../api/status.js';
 
-/** Throws a `GrpcError` if the message is not valid gzip, or decompresses to more than `bytesMax` bytes. */
+/**
+ * Decompresses a message. Throws a `GrpcError` if it is not valid gzip, or if the result would
+ * exceed `bytesMax` bytes.
+ */
 export function gunzip(message: Buffer, bytesMax: number): Buffer {
   // The last four bytes hold the uncompressed length, so an oversized message is rejected without
   // decompressing it.

@@ -69,7 +69,7 @@ export class HttpExchange extends Stream {
     this.#onDrained?.();
   }
 
-  /** Never called, because response bodies are generated before they are queued. */
+  /** Never called, because HTTP responses do not use `LongMessage`. */
   handleGenerateError(): void {}
 
   handleEndSent(): void {
@@ -118,6 +118,6 @@ export class HttpExchange extends Stream {
   }
 }
 
-/** A message is larger in JSON than in protobuf. */
+/** The size limit of an HTTP body as a multiple of the gRPC message limit. JSON is larger than protobuf. */
 const jsonSizeFactor = 2;
 const noBody = Buffer.alloc(0);

@@ -62,7 +62,10 @@ export class MessageReader {
     return length;
   }
 
-  /** Copies the bytes, because a view would retain the socket's whole read buffer. Returns their number. */
+  /**
+   * Appends bytes to the incomplete message, and returns their number. They are copied, because a
+   * view would retain the socket's whole read buffer.
+   */
   #append(bytes: Buffer, start: number, end: number): number {
     if (end <= start) return 0;
     const length = this.heldBytes + end - start;

@@ -3,7 +3,7 @@ import type { HeaderField } from '../hpack/static-table.js';
 import type { Metadata, Method, Services } from '../api/methods.js';
 import { grpcStatus } from '../api/status.js';
 
-/** The error with which a gRPC request is rejected based on its headers alone. */
+/** The error for a gRPC request whose headers alone show that it cannot be served. */
 export type Rejection = {
   readonly httpStatus: number;
   readonly code: number;
@@ -125,7 +125,7 @@ function parseGrpcTimeout(text: string): number | undefined {
   return unit === undefined || !/^\d{1,8}$/.test(digits) ? undefined : Number(digits) * unit;
 }
 
-/** Uses the same wording as Go's servers, because clients display it. */
+/** Returns the error message for an unknown method. It uses grpc-go's wording, because clients display it. */
 function unknownMethodMessage(path: string, services: Services): string {
   const slash = path.lastIndexOf('/');
   if (slash <= 0) return `malformed method name: "${path}"`;

@@ -15,9 +15,9 @@ import {
 import type { LongMessage } from '../api/methods.js';
 import type { Stream } from './stream.js';
 
-/** Once a write is this large, further data is queued in the streams. */
+/** The target size of one socket write. Data beyond it stays queued in the streams. */
 const writeBytesMax = 64 * 1024;
-/** The part of each write that is reserved for long messages. */
+/** The bytes of each write that are reserved for long messages, so that short ones cannot starve them. */
 const longMessageReserveBytes = frameBytesMax;
 /** The smallest buffer that is allocated for a write. */
 const writeBytesMin = 256;
@@ -27,9 +27,9 @@ const defaultTableBytes = 4_096;
 const noBytes = Buffer.alloc(0);
 
 /**
- * The buffer of a large write that the socket accepted immediately, kept for reuse. Allocating
- * buffers of this size makes the garbage collector scan the whole store, over and over during a
- * long range response.
+ * A large write buffer that is kept for reuse once the socket has consumed it. Allocating a new one
+ * for every write of a long response would trigger repeated garbage collections, each of which
+ * scans the whole in-memory store.
  */
 let spareBuffer = noBytes;
 
@@ -39,9 +39,9 @@ let spareBuffer = noBytes;
  */
 const scheduledSenders: Sender[] = [];
 /**
- * Senders that have more to write. They continue one at a time, each after pending input has been
- * handled. Otherwise a local client, which reads so fast that its socket is never full, would
- * starve all others.
+ * Senders that still have data after a flush. One of them continues in each event-loop iteration,
+ * so that input is handled in between. Otherwise a local client, which reads so fast that its
+ * socket is never full, would starve all others.
  */
 const backloggedSenders: Sender[] = [];
 
@@ -80,7 +80,10 @@ export class Sender {
     });
   }
 
-  /** The bytes that have accumulated while the peer is not reading, excluding data queued in the streams. */
+  /**
+   * The size of the frames that are waiting because the peer is not reading. Excludes data that is
+   * queued in the streams.
+   */
   get unreadBytes(): number {
     return this.#isFull ? this.#length : 0;
   }
@@ -98,7 +101,7 @@ export class Sender {
     writeStreamId(this.#buffer, offset, id);
   }
 
-  /** Sends a frame unchanged. */
+  /** Sends a complete frame without changing its stream ID. */
   sendControlFrame(frame: Uint8Array): void {
     const offset = this.#reserve(frame.length);
     this.#buffer.set(frame, offset);
@@ -117,8 +120,8 @@ export class Sender {
   }
 
   /**
-   * Sends a gRPC message. If this returns false, the message is queued, and the stream is notified
-   * when it can send the next one.
+   * Sends a gRPC message. Returns false on backpressure. The message is still queued, and the
+   * stream's `handleDrain` is called when it can send again.
    */
   sendMessage(stream: Stream, message: Uint8Array | LongMessage): boolean {
     this.#sendOrQueue(stream, message);
@@ -144,8 +147,9 @@ export class Sender {
   }
 
   /**
-   * Applies the peer's limit on our HPACK table. If it is below the default, the next header block
-   * must confirm the change. We never use the table, so setting its size to 0 once is enough.
+   * Applies the peer's SETTINGS_HEADER_TABLE_SIZE. If it is below the default, HPACK requires a
+   * table size update in the next header block. Our encoder never uses the dynamic table, so
+   * setting its size to 0 once is enough.
    */
   setPeerTableSize(bytesMax: number): void {
     if (bytesMax >= defaultTableBytes || this.#hasDisabledTable) return;
@@ -181,11 +185,12 @@ export class Sender {
   scheduleFlush(): void {
     if (this.#isScheduled || this.#isFlushing) return;
     this.#isScheduled = true;
-    // Going through a microtask and then `nextTick` lets already settled promises run first.
+    // Use a microtask and then `nextTick`, so that callbacks of already settled promises can add
+    // their frames before the flush.
     if (scheduledSenders.push(this) === 1) queueMicrotask(() => process.nextTick(flushScheduled));
   }
 
-  /** Buffers all frames until the next `flush`, which the caller must make. */
+  /** Holds back all frames until the caller calls `flush`. */
   cork(): void {
     this.#isScheduled = true;
   }
@@ -208,7 +213,7 @@ export class Sender {
     else if (length >= writeBytesMax || this.#hasSendableData()) this.#continueLater();
   }
 
-  /** Continues a backlogged sender. */
+  /** Flushes a sender that has reached the front of `backloggedSenders`. */
   continueFlush(): void {
     this.#isBacklogged = false;
     this.flush();
@@ -283,7 +288,8 @@ export class Sender {
   #fill(streams: Set<Stream>, lengthMax: number): void {
     for (const stream of streams) {
       if (this.#length >= lengthMax || this.window <= 0) return;
-      // A stream that is added to the set again goes to its end, and is visited again by this loop.
+      // Remove the stream from the set. If it has more data, it is added again at the end, and this
+      // loop reaches it again.
       streams.delete(stream);
       const sendableBytes = Math.min(stream.queuedBytes, stream.window, this.window, frameBytesMax);
       const length = sendableBytes <= 0 ? 0 : stream.generate(sendableBytes);

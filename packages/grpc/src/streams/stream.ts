@@ -30,7 +30,10 @@ export abstract class Stream {
   isHalfClosed = false;
   /** The frame that ends the stream after all queued data. */
   endFrame: Uint8Array | undefined;
-  /** Starts as a shared empty array, because every call creates a stream and few ever queue data. */
+  /**
+   * The data waiting to be sent. It starts as a shared empty array to save an allocation, because
+   * few streams ever queue data.
+   */
   #queue = emptyQueue;
   #offset = 0;
   #ungeneratedBytes = 0;
@@ -87,7 +90,8 @@ export abstract class Stream {
       for (let index = 0; availableBytes < length; index++) {
         const item = this.#queue[index];
         if (item === undefined) break;
-        // The preceding bytes came from this same message, and its next call may overwrite them.
+        // Stop before generating more of a message whose previous chunk is still queued, because
+        // `next` may overwrite that chunk's memory.
         if (index > 0 && !(item instanceof Uint8Array) && item.hasStarted) break;
         availableBytes += this.#generateAt(index, item);
       }

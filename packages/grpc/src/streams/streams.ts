@@ -41,7 +41,10 @@ export class Streams implements StreamHost {
   readonly #onEnd: () => void;
   readonly #deadlines: Deadlines;
   readonly #streams = new Map<number, Stream>();
-  /** Calls with a deadline that arrived in the current batch of input. Most finish before they need a timer. */
+  /**
+   * Calls with a deadline that arrived in the current batch of input. Tracking their deadlines is
+   * deferred to `finishBatch`, because most have finished by then.
+   */
   readonly #newTimedCalls: GrpcCall[] = [];
   #batchTime: number | undefined;
   /** The send window of a new stream. */
@@ -111,7 +114,8 @@ export class Streams implements StreamHost {
     }
     const stream = this.#streams.get(id);
     if (stream === undefined || stream.isHalfClosed) {
-      // The frame was already in transit when the stream ended.
+      // Ignore data that was in transit when its stream ended. Data for a stream that was never
+      // opened is a protocol error.
       if (id === 0 || id > this.lastId) throw protocolError('data without a stream');
       return;
     }
@@ -186,7 +190,8 @@ export class Streams implements StreamHost {
 
   replenishWindow(stream: Stream): void {
     const bytes = stream.unackedBytes;
-    // A client that is not reading its responses gets no window for further requests.
+    // Withhold the window update while responses are queued, so that a client that does not read
+    // cannot keep sending.
     if (bytes < streamWindow / 2 || stream.isHalfClosed || stream.queuedBytes > 0) return;
     stream.unackedBytes = 0;
     this.#send(uint32Frame(frameType.windowUpdate, stream.id, bytes));

@@ -18,7 +18,10 @@ type Program = (
   metaOfBundled: (module: string) => ModuleMeta,
 ) => void;
 
-/** The code cache's header holds a checksum, padded so that V8 does not have to copy the data after it. */
+/**
+ * Size of the code cache's header. It holds a checksum, and is padded so that the data after it is
+ * aligned and V8 does not have to copy it.
+ */
 const cacheHeaderBytes = 8;
 
 /**
@@ -31,7 +34,7 @@ export function runBundle(dir: URL): boolean {
   return bundle !== undefined;
 }
 
-/** Returns undefined if the bundle is missing or older than one of its inputs. */
+/** Loads and compiles the bundle in `dir`. Returns undefined if it is missing or older than one of its inputs. */
 export function readBundle(dir: URL): LoadedBundle | undefined {
   const file = new URL('main.cjs', dir);
   let source: Buffer;
@@ -56,7 +59,10 @@ export function readBundle(dir: URL): LoadedBundle | undefined {
     run: () => program(createRequire(file), importModule, resolveModuleMeta),
   };
 
-  /** Returns the `import.meta` that a module had before bundling, for modules that use their own location. */
+  /**
+   * Returns the `import.meta` that a module had before bundling. Some modules use it to find their
+   * own location.
+   */
   function resolveModuleMeta(module: string): ModuleMeta {
     const url = new URL(module, dir);
     return { url: url.href, dirname: fileURLToPath(new URL('.', url)) };
@@ -68,12 +74,15 @@ export function wrapBundleCode(code: string): string {
   return `(function (require, importBundled, metaOfBundled) {'use strict';${code}\n})`;
 }
 
-/** Runs `import()` for the bundle, because code restored from V8's cache has lost its dynamic import callback. */
+/**
+ * Runs `import()` on behalf of the bundle. Code that V8 restores from its code cache cannot call
+ * `import()` itself.
+ */
 function importModule(url: string): Promise<unknown> {
   return import(url);
 }
 
-/** Returns the contents of the cache file for the `code` that V8 compiled from `source`. */
+/** Builds the code cache file: a checksum header, followed by the `code` that V8 compiled from `source`. */
 export function encodeCodeCache(source: Buffer, code: Buffer): Buffer {
   const header = Buffer.alloc(cacheHeaderBytes);
   header.writeUInt32BE(sampledChecksum(source, code));
@@ -81,8 +90,8 @@ export function encodeCodeCache(source: Buffer, code: Buffer): Buffer {
 }
 
 /**
- * Returns undefined unless the cache is complete and was written by this exact Node binary. V8
- * trusts cached data and crashes if it is invalid.
+ * Reads the code cache. Returns undefined unless it is complete and was written by this exact Node
+ * binary, because V8 crashes on invalid cached data.
  */
 function readCodeCache(file: URL, source: Buffer): Buffer | undefined {
   try {
@@ -104,8 +113,8 @@ function sampledChecksum(source: Buffer, code: Buffer): number {
   for (const byte of Buffer.from(nodeFingerprint())) sum = Math.imul(sum ^ byte, factor);
   for (const { buffer, byteOffset, length } of [source, code]) {
     sum = Math.imul(sum ^ length, factor);
-    // This runs at every startup. Reading 32-bit words without function calls takes a third of the
-    // time.
+    // This runs at every startup, so it reads 32-bit words straight from a typed array. That is
+    // three times as fast as reading them with function calls.
     const words = new Int32Array(buffer, byteOffset, length >> 2);
     for (let i = 0; i < words.length; i += 63) sum = Math.imul(sum ^ (words[i] ?? 0), factor);
   }
@@ -113,8 +122,8 @@ function sampledChecksum(source: Buffer, code: Buffer): number {
 }
 
 /**
- * Identifies the Node binary. V8 also accepts a code cache from a closely related release, and then
- * dies with SIGSEGV.
+ * Identifies the Node binary for the checksum. V8's own check is too lax: it accepts a code cache
+ * from a similar Node release, and then crashes with SIGSEGV.
  */
 function nodeFingerprint(): string {
   const { size, mtimeMs } = statSync(process.execPath);

@@ -2,14 +2,16 @@
 // `corral dev` all read this table, so a new program needs only a package and an entry here.
 
 /**
- * How to make a node run new code: restart the program's `unit`, `boot` again because the program
- * runs at boot, or do `nothing` because each use starts the program afresh. `cluster` is for a
- * program that runs on no node.
+ * How `corral dev` makes a node run a program's new code.
+ * - `unit`: restart the program's systemd unit.
+ * - `boot`: reboot the node, because the program runs at boot.
+ * - `nothing`: no action, because each use starts the program again.
+ * - `cluster`: the program belongs to the cluster and runs on no node.
  */
 export type ReloadStrategy =
   /**
-   * `end` says how to terminate the unit. `kill` leaves running whatever the program manages, which
-   * `stop` would shut down.
+   * `end` selects how the unit is terminated. Use `kill` if a regular `stop` would also shut down
+   * whatever the program manages.
    */
   | { readonly by: 'unit'; readonly unit: string; readonly end: 'stop' | 'kill' }
   | { readonly by: 'boot' }
@@ -17,7 +19,7 @@ export type ReloadStrategy =
   | { readonly by: 'cluster' };
 
 export type BuiltinProgram = {
-  /** The command name, which is the same on nodes. */
+  /** The command name, both on the host and on nodes. */
   readonly name: string;
   /** The program's directory under packages/. */
   readonly package: string;
@@ -25,25 +27,31 @@ export type BuiltinProgram = {
   readonly main: string;
   /**
    * Where the program is installed.
-   * - `process nodes`: only there, because the host has a command with the same name.
-   * - `component image`: only there, because elsewhere `corral` or `etcd2` provides the same
-   *   feature.
-   * - `installation`: not on nodes, where the name refers to a program of the host.
+   * - `process nodes`: only on nodes that run as local processes, because the host has a command
+   *   with the same name.
+   * - `component image`: only in its component image, because elsewhere `corral` or `etcd2`
+   *   provides the same feature.
+   * - `installation`: only in an installation of Corral. On nodes, the name refers to the host's
+   *   program.
    */
   readonly place: 'everywhere' | 'installation' | 'process nodes' | 'component image';
-  /** Whether to ship a V8 code cache for the program, because others wait for it to start. */
+  /** Whether to ship a V8 code cache. Set for programs whose startup time delays other programs. */
   readonly isCompiled?: boolean;
-  /** The component image that also contains the program, as a target of docker/Dockerfile. */
+  /** The component image that includes the program. The name is a target of docker/Dockerfile. */
   readonly image?: string;
   /** A second image that contains only this program, if `image` also contains others. */
   readonly aloneIn?: string;
   /** How `corral dev` deploys the program. Absent if `corral dev` cannot deploy it to a cluster. */
   readonly dev?: {
     readonly name: string;
+    /** How to make a node run the new code. */
     readonly renewal: ReloadStrategy;
     /** Whether other code loads the package as a library instead of starting the program. */
     readonly isLibrary?: boolean;
-    /** Additional names for the component, such as those of parts that run only inside this program. */
+    /**
+     * Other names that `corral dev` accepts for the component, such as those of libraries that only
+     * this program uses.
+     */
     readonly aliases?: readonly string[];
   };
 };

@@ -2,7 +2,7 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** The directory names below `tree`/packages, sorted. That directory also holds files, such as its README. */
+/** Returns the sorted directory names in `tree`/packages. Plain files, such as the README, are skipped. */
 export function packageNames(tree: string): readonly string[] {
   return readdirSync(join(tree, 'packages'), { withFileTypes: true })
     .filter((entry) => !entry.isFile())

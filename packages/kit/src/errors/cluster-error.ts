@@ -1,5 +1,5 @@
-// Errors that users of the harness can see. Each has a stable code, one cause, at most three
-// remedies, and an exit code that follows from the error code.
+// Errors that Corral reports to its users. Each has a stable code, one cause and at most three
+// remedies. The error code determines the process exit code.
 import { CodedError } from './errors.js';
 import type { CodedErrorOptions } from './errors.js';
 import type { Remedy } from './remedies.js';
@@ -41,8 +41,8 @@ export type ClusterErrorCode = keyof typeof exitCodes;
 
 export class ClusterError extends CodedError<ClusterErrorCode> {
   /**
-   * Suggested fixes, most likely first. A remedy that starts with a command is a complete shell
-   * line, with any explanation in a trailing shell comment.
+   * Suggested fixes, most likely first. A remedy that starts with a command must be valid shell
+   * input, so any explanation goes in a trailing `#` comment.
    */
   readonly remedies: readonly Remedy[];
 

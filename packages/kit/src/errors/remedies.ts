@@ -1,6 +1,6 @@
-// The table of all commands that errors, hints and results recommend. A remedy is a plain string
-// that matches one of them. The compiler rejects any other string, and the tests either run each
-// command or explain why they do not.
+// Lists every command that Corral's errors, hints and results may suggest. A remedy (a suggested
+// fix) is a string that matches one of these templates, and the compiler rejects any other string.
+// The tests either run each command or explain why they do not.
 
 /**
  * Command templates. `*` stands for any text, and `%` for the option that names a cluster
@@ -84,7 +84,10 @@ export type Remedy =
 /** A sentence that ends with a remedy, such as `to start over: corral up`. */
 export type Hint = `${string}${':' | ';'} ${ExpandTemplate<CommandTemplate>}${'' | '\n'}`;
 
-/** Casts text to a `Remedy` without checking it, for the corrected form of a command that the user typed. */
+/**
+ * Casts text to a `Remedy` without checking it. Used to suggest a corrected version of a command
+ * that the user typed.
+ */
 export function uncheckedRemedy(text: string): Remedy {
   return text as Remedy;
 }

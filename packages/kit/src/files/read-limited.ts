@@ -1,11 +1,15 @@
-// Reads user-supplied input up to a size limit. The size that the file system reports is only a
-// shortcut, because pipes, devices and /proc files have none, and a file may grow.
+// Reads user-supplied input up to a size limit. The limit is enforced while reading. The size from
+// `stat` only allows an early rejection, because pipes, devices and /proc files report none, and a
+// file may grow.
 import { closeSync, createReadStream, openSync, readSync, statSync } from 'node:fs';
 import { CodedError } from '../errors/errors.js';
 
 const chunkBytes = 64 * 1024;
 
-/** Input exceeded its size limit. The message states the limit, and the caller is expected to name the input. */
+/**
+ * Thrown when input exceeds its size limit. The message states only the limit, so the caller should
+ * add which input it was.
+ */
 export class TooLargeError extends CodedError<'E_TOO_LARGE'> {
   readonly bytesMax: number;
 

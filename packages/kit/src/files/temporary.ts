@@ -35,8 +35,8 @@ function isOwnedByCurrentUser(path: string): boolean {
 }
 
 /**
- * Removes a temporary directory. Anything that a killed tool left mounted in it is unmounted first,
- * so that files behind a mount point are never deleted.
+ * Removes a temporary directory. A killed tool may have left file systems mounted in it. These are
+ * unmounted first, so that their files are never deleted.
  */
 export async function removeTempDir(dir: string): Promise<void> {
   for (const mount of listMountsUnder(dir)) {

@@ -30,8 +30,8 @@ export function goFlagsMessage(problem: GoFlagsProblem): string {
 
 /**
  * Parses `args` against the declared `flags`. A `boolean` flag takes no separate value. As in Go,
- * the last value of a repeated flag wins, unless the flag has `repeats`, in which case its values
- * are joined with commas. If `help` and `h` are not declared, they produce the problem "help".
+ * the last value of a repeated flag wins. If the flag has `repeats`, its values are joined with
+ * commas instead. An undeclared `-help` or `-h` returns a problem of kind `help`.
  */
 export function parseGoFlags(
   args: readonly string[],

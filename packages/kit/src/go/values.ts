@@ -1,7 +1,10 @@
 // Parses numbers and durations as Go's flags do, and formats JSON as Go does (Go packages
 // "strconv", "time" and "encoding/json").
 
-/** ParseUint with base 0: decimal, 0x hexadecimal or 0 octal, up to 2^53 - 1. */
+/**
+ * Go's strconv.ParseUint with base 0. Accepts decimal, hexadecimal (0x) and octal (leading 0)
+ * numbers up to 2^53 - 1.
+ */
 export function parseGoUnsigned(text: string): number | undefined {
   if (!/^(0[xX][0-9a-fA-F]+|0[0-7]*|[1-9]\d*)$/.test(text)) return undefined;
   const octal = /^0[0-7]+$/.test(text);

@@ -1,7 +1,7 @@
-// Marks the environment variables that Corral sets for etcdctl. etcdctl rejects a flag whose
-// variable is also set, because the user has then specified the option twice. Users need not know
-// about variables that Corral set, so each of those comes with a marker variable that has the same
-// value.
+// Marks the environment variables that Corral sets for etcdctl. etcdctl normally rejects an option
+// that is given both as a flag and as a variable. That should not happen when Corral set the
+// variable, because the user may not know about it. So Corral also sets a marker, `CORRAL_<name>`,
+// to the same value.
 
 type Variables = Readonly<Record<string, string>>;
 

@@ -18,7 +18,7 @@ export interface Readiness {
   close(): void;
 }
 
-/** The environment names a pipe that does not exist. */
+/** Thrown when CORRAL_HELD_PIPE names a descriptor that is not a pipe. */
 export class HeldPipeError extends CodedError<'E_HELD_PIPE'> {}
 
 /**

@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-/** Returns 0 on systems without user IDs. */
+/** Returns the user ID of this process, or 0 on systems without user IDs. */
 export function currentUserId(): number {
   return process.getuid?.() ?? 0;
 }
@@ -19,7 +19,7 @@ export function homeDirectory(): string {
   }
 }
 
-/** Returns undefined if the machine has no ID (machine-id(5)). */
+/** Reads /etc/machine-id (machine-id(5)). Returns undefined if the machine has none. */
 export function localMachineId(): string | undefined {
   try {
     return readFileSync('/etc/machine-id', 'utf8').trim();

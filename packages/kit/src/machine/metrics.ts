@@ -7,7 +7,10 @@ import { performance } from 'node:perf_hooks';
 /** The `name="value"` pairs that go between a sample's braces, or '' for no labels. */
 export type Labels = string;
 
-/** A monotonic counter. It is exported under every name that dashboards use for it. */
+/**
+ * A monotonic counter. It can be exported under several names, because dashboards differ in the
+ * name they expect.
+ */
 export class Counter {
   readonly #names: readonly string[];
   readonly #counts = new Map<Labels, number>();
@@ -153,7 +156,7 @@ export function descriptorsMax(): number {
   return Number(/^Max open files\s+(\d+)/m.exec(readLimits())?.[1] ?? Infinity);
 }
 
-/** Returns '' on systems other than Linux. */
+/** Reads this process's resource limits. Returns '' on systems other than Linux. */
 function readLimits(): string {
   try {
     return readFileSync('/proc/self/limits', 'utf8');

@@ -15,8 +15,8 @@ export const systemBinDirs = [
 ];
 
 /**
- * The name of the directory in which `corral run` and `corral try` put their `etcd` shim on PATH.
- * It contains no real etcd.
+ * The name of the directory that `corral run` and `corral try` add to PATH for their `etcd` shim.
+ * Searches for a real etcd must skip it.
  */
 export const etcdShimDirectory = 'corral-etcd-shim';
 
@@ -51,8 +51,8 @@ export function waitForExitCode(child: ChildProcess, name: string): Promise<numb
 }
 
 /**
- * Whether a process is running. A killed orphan stays a zombie if nothing reaps it, and counts as
- * dead because it holds no resources.
+ * Whether a process is running. A zombie (a killed process that nobody has reaped) counts as dead,
+ * because it holds no resources.
  */
 export function isAlive(pid: number): boolean {
   try {
@@ -65,7 +65,7 @@ export function isAlive(pid: number): boolean {
   }
 }
 
-/** Whether /proc is available, as on Linux. On other systems, nodes can only be containers. */
+/** Whether /proc is available, as on Linux. Without it, Corral can run nodes only as containers. */
 export function hasProcFs(): boolean {
   return existsSync('/proc/self');
 }

@@ -9,8 +9,8 @@ const replacementChar = '\ufffd';
 const argLengthMax = 100_000;
 
 /**
- * Returns this program's arguments as raw text. Throws if bytes may have been replaced and the
- * system does not expose the original command line.
+ * Returns this program's arguments as raw text. If one contains U+FFFD, the original bytes are read
+ * from /proc. Throws if that is needed but not possible.
  */
 export function readRawArgs(
   args = process.argv.slice(2),
@@ -59,8 +59,8 @@ function readProcEntries(file: 'cmdline' | 'environ'): readonly string[] | undef
 }
 
 /**
- * Converts a command line of raw text into one that Node can spawn. If it contains bytes that Node
- * cannot pass on, a shell is used to produce them.
+ * Returns a command line that Node can spawn without losing bytes. Node cannot pass invalid UTF-8
+ * to a child, so such arguments go through `sh`, which rebuilds them with `printf`.
  */
 export function toSpawnableArgs(args: readonly string[]): readonly string[] {
   if (!args.some(hasRawBytes)) return args;

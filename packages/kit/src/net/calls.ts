@@ -15,13 +15,13 @@ import { CodedError, errorMessage, systemErrorCode } from '../errors/errors.js';
 import type { Remedy } from '../errors/remedies.js';
 
 /**
- * Large enough for a code update, which arrives as one line. The server closes the connection if a
- * call is longer.
+ * The longest call that the server accepts before it closes the connection. It must fit a code
+ * update, which is sent as one line.
  */
 export const callLengthMax = 4 * 1024 * 1024;
 /**
- * Far larger than any response. A caller that leaves more than this unread must have been
- * suspended, and is disconnected.
+ * The most response data that may be buffered, far more than any response needs. A caller that
+ * leaves more than this unread is assumed to be suspended, and is disconnected.
  */
 const responseLengthMax = 32 * 1024 * 1024;
 
@@ -34,7 +34,7 @@ export type Call = {
 type ErrorPayload = {
   readonly code: string;
   readonly message: string;
-  /** Remedies from another version of Corral are accepted unchecked. */
+  /** Not validated, because they may come from another version of Corral. */
   readonly remedies: readonly Remedy[];
   readonly details: Readonly<Record<string, unknown>>;
 };
@@ -81,8 +81,12 @@ export type CallServer = {
 };
 
 type ServeOptions = {
-  /** A caller that does not know the secret receives nothing except the server's proof. */
+  /**
+   * If set, calls that do not carry this secret are dropped without a response. Anyone may still
+   * send a challenge and receive the proof.
+   */
   readonly secret?: string;
+  /** The wire format. Defaults to serializing calls and response lines as they are. */
   readonly form?: CallCodec;
 };
 
@@ -169,7 +173,10 @@ function serveConnection(socket: Socket, handler: CallHandler, options: ServeOpt
   });
 }
 
-/** Returns undefined if the line is a call instead of a challenge, because older callers send no challenge. */
+/**
+ * Extracts the challenge from a line. Returns undefined if the line is a call: older callers skip
+ * the challenge and send their call first.
+ */
 function parseChallenge(text: string): string | undefined {
   try {
     const { challenge } = JSON.parse(text) as { challenge?: unknown };
@@ -208,8 +215,8 @@ export class CallError extends CodedError {
 }
 
 /**
- * The server did not prove that it knows the secret, so the secret was not sent. It closed the
- * connection after the challenge, sent a wrong proof, or timed out.
+ * Thrown when the server does not prove that it knows the secret: it closed the connection, sent a
+ * wrong proof or timed out. The secret was not sent.
  */
 export class UnprovenError extends CodedError<'E_UNPROVEN'> {
   constructor() {
@@ -226,6 +233,7 @@ type ProofOptions = { readonly secret: () => string; readonly withinMs: number }
 type SendOptions = {
   readonly onEvent?: (event: unknown) => void;
   readonly signal?: AbortSignal | undefined;
+  /** The wire format, which must match the server's. */
   readonly form?: CallCodec;
   readonly proof?: ProofOptions;
 };
@@ -336,9 +344,10 @@ function readLines(socket: Socket, lineLengthMax: number, onLine: (line: string)
 const pathBytesMax = 107;
 
 /**
- * Returns a shorter alias for a socket path that exceeds the kernel's limit, which Node would
- * silently truncate. The alias is valid until `release()`. Abstract socket names start with NUL and
- * have no directory. Throws if the directory does not exist (unix(7)).
+ * Returns an alias under /proc/self/fd for a socket path that is too long for the kernel, because
+ * Node would silently truncate it (unix(7)). The alias is valid until `release()`. Short paths and
+ * abstract names (which start with NUL) are returned unchanged. Throws if the socket's directory
+ * does not exist.
  */
 function shortenSocketPath(path: string): { readonly path: string; release(): void } {
   if (path.startsWith('\0') || Buffer.byteLength(path) <= pathBytesMax) {
@@ -392,7 +401,7 @@ export class CallParams {
     );
   }
 
-  /** Returns false if the parameter is absent. */
+  /** Returns a boolean parameter, or false if it is absent. */
   flag(name: string): boolean {
     return this.optionalFlag(name) ?? false;
   }

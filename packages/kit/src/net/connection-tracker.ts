@@ -13,11 +13,14 @@ export class ConnectionTracker {
   readonly #connectionsMax: number;
   readonly #connectionsPerAddressMax: number;
   /**
-   * The underlying TCP sockets. They include those in a TLS handshake, which the HTTP servers do
-   * not know about yet.
+   * All open TCP sockets. This includes sockets that are still in a TLS handshake, which the HTTP
+   * servers do not know about yet.
    */
   readonly #sockets = new Set<Socket>();
-  /** Sockets without a complete request, oldest first, each with its `bytesRead` at the time it started waiting. */
+  /**
+   * The eviction queue: sockets that are waiting for a complete request, oldest first. The value is
+   * the socket's `bytesRead` when it started waiting.
+   */
   readonly #waiting = new Map<Socket, number>();
   /** The response to each socket's latest complete request. */
   readonly #latestResponses = new WeakMap<Socket, ServerResponse>();
@@ -28,8 +31,8 @@ export class ConnectionTracker {
   #isDraining = false;
 
   /**
-   * `most` limits the total number of connections, and `mostPerAddress` the number from one client,
-   * where 0 means no limit.
+   * `most` limits the total number of connections. `mostPerAddress` limits the connections from one
+   * client, and 0 disables that limit.
    */
   constructor(options: { readonly most: number; readonly mostPerAddress: number }) {
     this.#connectionsMax = options.most;
@@ -58,8 +61,8 @@ export class ConnectionTracker {
     });
     if (this.#sockets.size <= this.#connectionsMax) return;
     for (const oldest of this.#waiting.keys()) {
-      // The 'close' event fires later. A connection that arrives before then must evict a different
-      // socket.
+      // Dequeue the socket now instead of on 'close', which fires later. Otherwise the next new
+      // connection would evict the same socket again.
       this.#waiting.delete(oldest);
       oldest.destroy();
       break;
@@ -88,21 +91,22 @@ export class ConnectionTracker {
     if (isComplete) onComplete();
     else request.once('end', onComplete);
     response.once('close', () => {
-      // A response may finish before its request does, and a pipelined request may already be complete.
+      // If the response finished before the request body, the request must not be marked complete
+      // later. If a pipelined request has already arrived, the socket must not become evictable.
       request.off('end', onComplete);
       if (this.#latestResponses.get(socket) === response && !socket.destroyed)
         this.#markWaiting(request.socket);
     });
   }
 
-  /** Exempts a connection from eviction, because its client is known and wanted. */
+  /** Exempts a connection from eviction, for example because it belongs to a known client. */
   keep(socket: Socket): void {
     this.#waiting.delete(this.#tcpSockets.get(socket) ?? socket);
   }
 
   /**
-   * Records that the request for which `keep` was called has been answered. The connection moves to
-   * the end of the eviction queue.
+   * Ends the exemption that `keep` granted, once the response has been sent. The connection moves
+   * to the end of the eviction queue.
    */
   answered(socket: Socket): void {
     this.#waiting.delete(this.#tcpSockets.get(socket) ?? socket);
@@ -132,7 +136,10 @@ export class ConnectionTracker {
   }
 }
 
-/** The key includes both endpoints, because a client may connect from one port to two of ours. */
+/**
+ * Identifies a connection. The key includes the local endpoint, because a client may use one source
+ * port for connections to two different server ports.
+ */
 function endpointKey({ localAddress, localPort, remoteAddress, remotePort }: Socket): string {
   return [localAddress, localPort, remoteAddress, remotePort].join(' ');
 }

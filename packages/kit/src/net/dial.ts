@@ -1,17 +1,17 @@
-// Maps the address that a program on a node dials to the address it really connects to. A
-// process-runtime cluster has a number C, and node D listens on 127.C.0.D. When node S dials node
-// D, it connects to 127.C.S.D instead. The daemon runs a relay there, which knows both ends and can
-// cut, delay or refuse traffic in that one direction.
+// Maps the address that a program on a node dials to the address it really connects to. In the
+// process runtime, each cluster has a number C, and node D listens on 127.C.0.D. When node S dials
+// node D, it connects to 127.C.S.D instead. The daemon runs a relay there, which can cut, delay or
+// refuse the traffic from S to D.
 //
-// Only the runtime sets CORRAL_DIAL=C.S, for each node. Without that variable, addresses are left
-// unchanged. Programs outside the nodes have a number too, and dial D at 127.C.250.D. Members
-// advertise this address to all clients, so it also refers to D when it is dialed from a node.
+// The runtime sets CORRAL_DIAL=C.S on each node. Without that variable, addresses are left
+// unchanged. Programs outside the nodes use S = 250, and so reach node D at 127.C.250.D. Members
+// advertise that address to all clients, so nodes treat it as another address of D.
 import type { SecureContext } from 'node:tls';
 
 /** The environment variable that carries "C.S". Read by main.ts files only. */
 export const dialVariable = 'CORRAL_DIAL';
 
-/** The source number S of programs on the host that run outside any node. */
+/** The value of S in 127.C.S.D for programs that run on the host, outside any node. */
 export const externalClientNumber = 250;
 
 /** Maps a host name or address to the one that is actually dialed. */
@@ -34,7 +34,10 @@ export function parseNodeAddress(value: string | undefined): string | undefined 
 
 const wildcardAndLoopbackHosts = ['0.0.0.0', '::', '127.0.0.1', '::1', 'localhost'];
 
-/** On a node that has its own `nodeAddress`, maps wildcard and loopback hosts to that address. */
+/**
+ * Replaces a wildcard or loopback host with `nodeAddress`, if the node has one. Other hosts are
+ * returned unchanged.
+ */
 export function resolveLocalHost(host: string, nodeAddress: string | undefined): string {
   return nodeAddress !== undefined && wildcardAndLoopbackHosts.includes(host) ? nodeAddress : host;
 }

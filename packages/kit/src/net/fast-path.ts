@@ -26,8 +26,8 @@ const headBytesMax = 8 * 1024;
 const cachedHeadsMax = 1_000;
 const requestLinePattern = /^(GET|PUT|POST|DELETE) (\/v2\/keys[!-~\x80-\xff]*) HTTP\/1\.1$/;
 /**
- * Headers that do not affect how a request is parsed, plus Connection and Content-Length, which
- * `parseHead` checks.
+ * Matches the header lines that the fast path accepts. Of these headers, only Connection and
+ * Content-Length affect parsing, and `parseHead` checks both.
  */
 const headerLinePattern =
   /^(host|user-agent|accept|accept-encoding|accept-language|content-type|content-length|connection|authorization|via|x-[a-z-]+): ?([!-~](?:[ -~]*[!-~])?)$/i;
@@ -74,9 +74,9 @@ export class FastPathParser {
 }
 
 /**
- * Passes each new connection to `onConnection` before the server sees it, after the TLS handshake
- * if there is one. `toNodeServer` passes the connection on to the server, which then accepts
- * non-ASCII bytes in request lines just as the fast path does.
+ * Passes each new connection to `onConnection` before the HTTP server sees it (after the TLS
+ * handshake, if any). The callback can hand the connection to the server with `toNodeServer`. Also
+ * makes the server accept non-ASCII bytes in request lines, as the fast path does.
  */
 export function interceptConnections(
   server: Server,

@@ -1,7 +1,6 @@
 // Switches a connection to another protocol after an HTTP/1.1 request. Node's 'upgrade' event is
-// not used, because a server that listens for it receives every request with an Upgrade header
-// there, without its body. Java's client sends such a request, and expects the header to be
-// ignored.
+// not used: once it has a listener, every request with an Upgrade header goes there and loses its
+// body. Java's HTTP client sends ordinary requests with that header, and expects it to be ignored.
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 

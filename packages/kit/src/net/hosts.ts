@@ -5,8 +5,8 @@ import { checkServerIdentity } from 'node:tls';
 import type { PeerCertificate } from 'node:tls';
 
 /**
- * The length of the accept queue. As with Go's servers, it is as long as the system allows
- * (somaxconn). With Node's default of 511, clients in a large burst wait for seconds or give up.
+ * The requested length of the accept queue. The kernel caps it at somaxconn, which is what Go's
+ * servers use. With Node's default of 511, clients in a large burst wait for seconds or give up.
  */
 export const listenBacklog = 65_535;
 
@@ -54,9 +54,8 @@ export function serverIdentityOptions(
 }
 
 /**
- * Returns the key that identifies a client for per-client limits. An IPv6 client has 2^64
- * addresses, so all addresses that share their first four groups count as one client (RFC 4291,
- * 2.5.4).
+ * Returns the key that identifies a client for per-client limits. For IPv6 the key is the /64
+ * prefix, because one client typically owns all addresses in it (RFC 4291, 2.5.4).
  */
 export function clientNetworkKey(address = ''): string {
   if (!address.includes(':') || address.startsWith('::ffff:')) return address;

@@ -44,8 +44,8 @@ export type HttpResponse = {
 };
 
 /**
- * The options plus Node's HTTP and DNS functions. Those are loaded on first use, because most
- * programs that start at boot never send a request.
+ * The client's options, plus Node's HTTP and DNS functions. The modules are loaded on first use,
+ * because most programs that start at boot never send a request.
  */
 type HttpContext = HttpOptions & {
   readonly httpRequest: typeof http.request;
@@ -96,9 +96,9 @@ function resolveRedirect(location: string, from: string, options: HttpOptions): 
 }
 
 /**
- * Whether a redirect may be followed. A service must not redirect to a link-local address other
- * than its own, because cloud providers serve instance secrets there. URLs that the operator
- * configures are not checked.
+ * Whether a redirect may be followed. Redirects to a link-local address on another host are
+ * blocked, because cloud providers serve instance secrets there. URLs that the operator configures
+ * are not checked.
  */
 export function isAllowedRedirect(from: URL, to: URL): boolean {
   const isHttp = to.protocol === 'http:' || to.protocol === 'https:';
@@ -116,8 +116,8 @@ function isLinkLocal(address: string): boolean {
 }
 
 /**
- * A DNS lookup that rejects link-local addresses. It checks the exact address that will be dialed,
- * because a name may resolve differently the next time.
+ * Returns a DNS lookup function that rejects link-local addresses. The check happens in the lookup
+ * that the connection itself uses, because a separate lookup could return a different address.
  */
 function guardedLookup(context: HttpContext): LookupFunction {
   return (host, options, done) => {
@@ -140,7 +140,8 @@ async function openRequest(
   const { httpRequest, httpsRequest } = options;
   const target = new URL(url);
   const authorization = basicAuthHeader(target);
-  // The credentials are meant only for the server, so remove them from the URL.
+  // Remove the credentials from the URL, which may be sent to a proxy. The Authorization header
+  // carries them instead.
   target.username = target.password = '';
   const isHttps = target.protocol === 'https:';
   const headers: Record<string, string | number> = {

@@ -1,6 +1,6 @@
-// GET /debug/member reports a member's state to Corral's status, health checks and proxy. It needs
-// no quorum, no password and neither API version, so it can distinguish a member that is holding
-// client requests from one that is slow or down.
+// Describes GET /debug/member, which Corral's status command, health checks and proxy use to read a
+// member's state. The route needs no quorum, password or enabled API. It can therefore distinguish
+// a member that is waiting for quorum from one that is slow or down.
 
 export const memberProbePath = '/debug/member';
 
@@ -12,13 +12,16 @@ export type MemberProbe = {
   readonly commit: number;
   readonly applied: number;
   readonly leader: string | null;
-  /** False while client requests are waiting for the member's first quorum. */
+  /** Whether the member serves clients. False until it first reaches a quorum, while client requests wait. */
   readonly serves: boolean;
   readonly learners: readonly string[];
   readonly alarms: readonly { readonly alarm: string; readonly memberId: string }[];
 };
 
-/** Returns undefined for a response from a real etcd or an earlier release, neither of which has the route. */
+/**
+ * Parses the body of GET /debug/member. Returns undefined for a real etcd or an earlier Corral
+ * release, which do not have the route.
+ */
 export function parseMemberProbe(body: string): MemberProbe | undefined {
   try {
     const probe = JSON.parse(body) as Partial<MemberProbe> | null;

@@ -1,6 +1,6 @@
-// Rejects cross-origin requests and requests for an unknown host name. A foreign page can point any
-// name that it controls at this machine (DNS rebinding), so by default only names that cannot be
-// rebound are served (RFC 6454; RFC 6761, 6.3).
+// Rejects cross-origin requests, and requests for an unknown host name. The host check prevents DNS
+// rebinding, in which a malicious page points its own domain at this machine. By default, only IP
+// addresses and localhost names are accepted (RFC 6454; RFC 6761, 6.3).
 import { isIP } from 'node:net';
 import { unbracketHost } from './hosts.js';
 
@@ -13,8 +13,8 @@ const defaultAllowHostHint = (name: string): string => `start it with --allow-ho
 
 /**
  * Returns the reason for rejecting a request, or undefined if it is allowed. `allowedHosts` lists
- * additional host names to accept, and `formatHint` says what to do about a name that is not
- * accepted.
+ * additional host names to accept. `formatHint` builds the advice that is shown for a rejected host
+ * name.
  */
 export function checkHostAndOrigin(
   { host, origin }: OriginHeaders,

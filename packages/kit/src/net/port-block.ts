@@ -1,6 +1,5 @@
-// Gives each process its own block of ports on 127.0.0.1, so that no other process takes a port
-// that has been assigned but is not currently bound. A process claims a block by listening on its
-// last port.
+// Gives each process its own block of ports on 127.0.0.1. Other processes then leave these ports
+// alone, even while they are not bound. A process claims a block by listening on its last port.
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { systemErrorCode } from '../errors/errors.js';

@@ -1,15 +1,15 @@
-// Accepts non-ASCII bytes in HTTP request lines. Terminals send "/v2/keys/日本" exactly as typed.
-// Go's servers accept such bytes, but Node's parser rejects them, so they are percent-encoded
-// before they reach it.
+// Accepts non-ASCII bytes in HTTP request lines. Command-line clients send "/v2/keys/日本" exactly as
+// typed. Go's servers accept such bytes, but Node's parser rejects them, so they are
+// percent-encoded before they reach it.
 //
-// This file does not otherwise validate HTTP. It feeds the parser one head or body at a time, and
-// relies on the parser to say when a request has ended. If the parser finds a boundary somewhere
-// else, the rest of the connection is passed through unchanged.
+// To find the request lines, this file feeds the parser one request head or body at a time, and
+// lets the parser say when a request has ended. It does not validate HTTP itself. If the parser
+// ends a request at an unexpected position, the rest of the connection is passed through unchanged.
 import { isAscii } from 'node:buffer';
 import type { IncomingMessage, Server } from 'node:http';
 import type { Socket } from 'node:net';
 
-/** Feeds bytes to Node's parser. Returns the request if its head ended in those bytes. */
+/** Feeds bytes to Node's HTTP parser. Returns the request if these bytes complete its headers. */
 type Parse = (bytes: Buffer) => IncomingMessage | undefined;
 
 const blankLine = Buffer.from('\r\n\r\n');
@@ -28,8 +28,7 @@ export function percentEncodeNonAscii(text: string): string {
 /**
  * Makes the server accept non-ASCII bytes in every request line. Do not use it on a server with
  * 'upgrade' or 'connect' listeners, because those take over the connection. Returns the name of the
- * event that announces a connection that is ready for HTTP. The event's first listener attaches the
- * parser.
+ * server's event for new connections, whose first listener attaches the HTTP parser.
  */
 export function acceptRawRequestLines(server: Server): 'connection' | 'secureConnection' {
   const event = 'setSecureContext' in server ? 'secureConnection' : 'connection';
@@ -58,7 +57,10 @@ class RequestLineEncoder {
   readonly #socket: Socket;
   readonly #parse: Parse;
   #isInRequestLine = true;
-  /** The last bytes of the current head or chunked body, kept because a blank line may span several packets. */
+  /**
+   * The last four bytes of the headers or chunked body so far. They are kept to detect a blank line
+   * that is split across packets.
+   */
   #tail: Buffer = noBytes;
   /** The request whose body is being received. */
   #message: IncomingMessage | undefined;

@@ -2,9 +2,8 @@
 import type { Duplex } from 'node:stream';
 
 /**
- * Closes the connection with a TCP reset. The system rejects a reset while this side's shutdown is
- * in progress, and Node then keeps the socket open and never exits. In that case the peer gets the
- * normal close instead.
+ * Closes the connection with a TCP reset. If this side is already shutting down, closes it normally
+ * instead. A reset would fail in that state, and Node would keep the socket open and never exit.
  */
 export function resetConnection(socket: Duplex & { resetAndDestroy(): unknown }): void {
   if (socket.writableEnded && !socket.writableFinished) socket.destroy();

@@ -61,7 +61,7 @@ export function setAwakeTimer(
   return { cancel: () => timer.cancel() };
 }
 
-/** Node fires a longer timer immediately, because `setTimeout` takes a 31-bit delay. */
+/** The longest delay that `setTimeout` supports. Node fires a longer timer immediately. */
 const timerMsMax = 2 ** 31 - 1;
 
 /** The real clock. Delays can be arbitrarily long, including Infinity. */

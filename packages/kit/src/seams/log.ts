@@ -1,6 +1,6 @@
-// Structured logging, with one JSON object per line: a fixed message, and the details as fields.
-// Control characters are escaped and no field can override the time, level or message, so a crafted
-// key name cannot forge a log line. Logging never throws.
+// Structured logging. Each line is a JSON object with a fixed message, and with the details as
+// fields. User input cannot forge a log line: control characters are escaped, and no field can
+// override the time, level or message. Logging never throws.
 import { errorMessage } from '../errors/errors.js';
 import type { Clock } from './clock.js';
 
@@ -21,7 +21,10 @@ export interface Logger {
 export function jsonLogger(options: {
   readonly clock: Clock;
   readonly write: (line: string) => void;
-  /** Called for each line, so that the level can change at run time. Defaults to info and above. */
+  /**
+   * Decides whether a level is logged. It is called for each line, so the level can change at run
+   * time. Defaults to info and above.
+   */
   readonly enabled?: (level: LogLevel) => boolean;
   readonly fields?: LogFields;
 }): Logger {
@@ -51,8 +54,8 @@ export const silentLogger: Logger = {
 };
 
 /**
- * Characters that JSON does not escape although terminals and line readers act on them: DEL, C1,
- * U+2028 and U+2029.
+ * Matches characters that `JSON.stringify` leaves unescaped, but that terminals and line readers
+ * interpret: DEL, the C1 controls, U+2028 and U+2029.
  */
 const unescapedControlPattern = /[\u007f-\u009f\u2028\u2029]/g;
 

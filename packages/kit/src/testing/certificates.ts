@@ -21,7 +21,7 @@ export type TestAuthority = CertFiles & {
 export type IssueOptions = {
   /** The subjectAltName in openssl's syntax, or '' for none. */
   readonly san?: string;
-  /** extendedKeyUsage. */
+  /** The extendedKeyUsage in openssl's syntax. Defaults to both server and client authentication. */
   readonly usage?: string;
   readonly days?: number;
   /** The subject's organizations, which Kubernetes treats as the user's groups. */

@@ -4,8 +4,8 @@ import { createServer } from 'node:net';
 import { blockPortsMax, claimPortBlock } from '../net/port-block.js';
 
 /**
- * The ports are below the ephemeral range (32768 and up), because the system could give a port in
- * that range to another socket before the program binds it.
+ * The first port that tests may use. Test ports stay below the ephemeral range (32768 and up),
+ * where the system could assign a port to another socket before the test binds it.
  */
 const firstPort = 10_000;
 let allocatedCount = 0;
@@ -15,7 +15,10 @@ function getPortBlock(): Promise<number> {
   return (block ??= claimPortBlock(firstPort, process.pid));
 }
 
-/** Returns a number from 0 to 99 that no other test process on this machine has, for building addresses. */
+/**
+ * Returns a number from 0 to 99 that is unique among the test processes on this machine. Tests use
+ * it to build addresses that do not collide.
+ */
 export async function uniqueProcessNumber(): Promise<number> {
   return ((await getPortBlock()) - firstPort) / (blockPortsMax + 1);
 }

@@ -1,4 +1,5 @@
-// The Go and Ginkgo 2 that tools/newer-go.sh has unpacked into the directory that CORRAL_TEST_GO names.
+// Finds the Go toolchain and Ginkgo 2 that tools/newer-go.sh unpacks. CORRAL_TEST_GO names their
+// directory.
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { delimiter, join, resolve } from 'node:path';
@@ -10,13 +11,13 @@ type Variables = Readonly<Record<string, string | undefined>>;
 export type Ginkgo = {
   /** With these variables, `go` finds Ginkgo and Gomega without a go.mod or a network. */
   readonly env: Variables;
-  /** Runs `go test -c` in `directory`, and returns the path of the binary, which is `suite.test` there. */
+  /** Runs `go test -c` in `directory`, and returns the path of the resulting `suite.test` binary. */
   build(directory: string, flags?: readonly string[]): Promise<string>;
 };
 
 /**
- * Returns the environment variables that select this Go. If it is missing, reports that `subject`
- * is not tested and returns undefined.
+ * Returns the environment variables that select the Go toolchain in CORRAL_TEST_GO. If it is
+ * missing, reports that `subject` is not tested and returns undefined.
  */
 export function findNewerGo(subject: string): Variables | undefined {
   const root = process.env['CORRAL_TEST_GO'] ?? '';

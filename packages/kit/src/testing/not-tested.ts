@@ -5,8 +5,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 /**
- * Reports a skipped feature at the end of the run if tools/closing-line-reporter.js is collecting
- * the lines, and immediately otherwise.
+ * Reports that something is not tested. Under tools/closing-line-reporter.js, the line is printed
+ * at the end of the run. Otherwise it is printed immediately.
  */
 export function reportNotTested(line: string): void {
   const dir = process.env['CORRAL_NOT_TESTED'];

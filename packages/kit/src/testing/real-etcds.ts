@@ -27,14 +27,17 @@ export function findRealEtcds(path: string): readonly RealEtcd[] {
     }));
 }
 
-/** Throws a user-facing error if there is no real etcd on `path`. */
+/** Returns the newest real etcd on `path`. Throws a user-facing error if there is none. */
 export function findNewestEtcd(path: string | undefined): RealEtcd {
   const [newest] = findRealEtcds(path ?? '');
   if (newest === undefined) throw new Error('there is no real etcd on PATH');
   return newest;
 }
 
-/** Returns '' if the file is not an etcd, or is Corral's own. */
+/**
+ * Runs `file --version` and returns the etcd version. Returns '' if the file is not an etcd, or is
+ * Corral's implementation.
+ */
 function readEtcdVersion(file: string): string {
   try {
     const options = { encoding: 'utf8', env: {}, stdio: 'pipe' } as const;

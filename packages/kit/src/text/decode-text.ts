@@ -15,7 +15,7 @@ export function decodeText(bytes: Uint8Array): string {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   const text = (decodeUtf16(buffer) ?? decodeUtf8(buffer)).replace(/^\uFEFF+/, '');
   if (!text.includes('\r')) return text;
-  // A file that was converted twice has two CRs before each LF.
+  // Remove all CRs before an LF, because a file that was converted to CRLF twice has two.
   return text.includes('\n') ? text.replace(/(?<!\r)\r+\n/g, '\n') : text.replaceAll('\r', '\n');
 }
 
@@ -34,14 +34,18 @@ function decodeUtf8(bytes: Buffer): string {
   return text;
 }
 
-/** Returns undefined unless a byte-order mark or the first line clearly identifies the bytes as UTF-16. */
+/**
+ * Decodes the bytes as UTF-16 if a byte-order mark or the first line clearly shows that they are.
+ * Otherwise returns undefined.
+ */
 function decodeUtf16(bytes: Buffer): string | undefined {
   const bom = bytes.toString('latin1', 0, 2);
   if (bom === '\u00FF\u00FE') return decodeUtf16Strict(bytes);
   const evenLengthBytes = bytes.subarray(0, bytes.length - (bytes.length % 2));
   if (bom === '\u00FE\u00FF')
     return decodeUtf16Strict(bytes, Buffer.from(evenLengthBytes).swap16());
-  // Without a zero among the first two bytes, the file is UTF-8.
+  // Without a byte-order mark, UTF-16 is recognized by an even length and a zero in the first two
+  // bytes.
   if (evenLengthBytes.length !== bytes.length || !bytes.subarray(0, 2).includes(0))
     return undefined;
   const text = (bytes[0] === 0 ? Buffer.from(bytes).swap16() : bytes).toString('utf16le');

@@ -2,8 +2,8 @@
 // must not depend on Node.
 
 /**
- * Escapes control and bidirectional formatting characters, which a terminal would act on, as in
- * `\u001b`. Tabs are kept.
+ * Replaces control characters and bidirectional formatting characters with escapes such as
+ * `\u001b`, so that a terminal does not interpret them. Tabs are kept.
  */
 export function escapeControls(text: string): string {
   // Fast path: a report has thousands of strings, and nearly all are printable ASCII.

@@ -8,7 +8,10 @@ export type SplitLine = {
   readonly bytes: number;
 };
 
-/** A longer line is truncated, and ends with a note of how many bytes were omitted. */
+/**
+ * The default limit on a line's length. A longer line is truncated, and ends with a note of how
+ * many bytes were omitted.
+ */
 export const lineBytesMax = 1024 * 1024;
 const newline = 10;
 

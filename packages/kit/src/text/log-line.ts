@@ -25,7 +25,7 @@ export function formatLogLine(text: string): string {
   return [clock, `${levelPrefix}${message}`, fields].join('  ').trimEnd();
 }
 
-/** Returns undefined for lines of other programs. */
+/** Splits a JSON log line from Corral or etcd into its parts. Returns undefined for any other line. */
 export function splitLogLine(text: string): LogLineParts | undefined {
   const record = parseRecord(text);
   if (record === undefined) return undefined;
@@ -64,8 +64,8 @@ function parseRecord(text: string): LogRecord | undefined {
 }
 
 /**
- * etcd 3.4 and later log the time as `ts`, as a string or in seconds. They also log the source
- * location as `caller`, which is dropped.
+ * Converts a record of etcd 3.4 or later to Corral's format. Its `ts` field (a string, or seconds)
+ * becomes `time`, and its `caller` field is dropped.
  */
 function normalizeTime(
   record: Readonly<Record<string, unknown>>,

@@ -6,8 +6,9 @@ import { isUtf8 } from 'node:buffer';
 const rawBytesPattern = /([\udc80-\udcff]+)/u;
 const rawBase = 0xdc00;
 
-// Both directions are plain loops: binary data alternates between text and raw bytes every few bytes, and a string
-// or Buffer for each run would take seconds per MiB.
+// Decodes UTF-8, and stores each invalid byte as a lone surrogate. This and `encodeRawText` write
+// into a single buffer for speed. Binary data switches between valid and invalid bytes so often
+// that allocating a string or Buffer for each stretch would take seconds per MiB.
 export function decodeRawText(bytes: Uint8Array): string {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   if (isUtf8(buffer)) return buffer.toString();
@@ -38,7 +39,7 @@ export function encodeRawText(text: string): Buffer {
   return bytes.subarray(0, end);
 }
 
-/** Returns undefined if no valid UTF-8 sequence starts at `offset`. */
+/** Decodes the UTF-8 sequence at `offset`. Returns undefined if it is invalid. */
 function codePointAt(bytes: Buffer, offset: number): number | undefined {
   const first = bytes[offset] ?? 0;
   if (first < 0x80) return first;

@@ -13,7 +13,7 @@ export type ClientTls = {
   readonly ciphers?: string;
 };
 
-/** Throws `TlsFilesError`, with Go's message, for an unusable file. */
+/** Reads and validates the client's TLS files. Throws `TlsFilesError`, worded as in Go, if one is unusable. */
 export function readClientTls(
   {
     certFile,

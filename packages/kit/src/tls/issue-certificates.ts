@@ -1,5 +1,5 @@
-// Issues self-generated certificates: a private CA and the certificates that it signs. Node can
-// read X.509 but not write it, so the few DER structures that are needed are built here (RFC 5280).
+// Creates a private CA and issues certificates with it. Node can read X.509 but not write it, so
+// the few DER structures that are needed are built here (RFC 5280).
 import { createHash, generateKeyPairSync, randomBytes, sign } from 'node:crypto';
 import type { KeyObject } from 'node:crypto';
 import { isIP } from 'node:net';
@@ -32,6 +32,7 @@ export function issueCertificates(options: {
   readonly now: number;
   readonly days?: number | undefined;
 }): {
+  /** The CA's certificate, in PEM format. */
   readonly authority: string;
   readonly server: Certificate;
   readonly issueClient: (name: string) => Certificate;
@@ -82,13 +83,13 @@ function buildExtensions({ publicKey, issuer, hosts }: CertificateTemplate): Buf
   const isCa = publicKey === issuer.publicKey;
   const commonExtensions = [
     extension([2, 5, 29, 19], true, isCa ? sequence(der(0x01, Buffer.from([0xff]))) : sequence()),
-    // keyCertSign and cRLSign, or digitalSignature.
+    // Key usage: keyCertSign and cRLSign for the CA, and digitalSignature for other certificates.
     extension([2, 5, 29, 15], true, der(0x03, Buffer.from(isCa ? [1, 0x06] : [7, 0x80]))),
     extension([2, 5, 29, 14], false, der(0x04, keyId(publicKey))),
     extension([2, 5, 29, 35], false, sequence(der(0x80, keyId(issuer.publicKey)))),
   ];
   if (isCa) return commonExtensions;
-  // serverAuth for a certificate with host names, otherwise clientAuth.
+  // Extended key usage: serverAuth for a certificate with host names, otherwise clientAuth.
   const usage = sequence(objectId([1, 3, 6, 1, 5, 5, 7, 3, hosts.length > 0 ? 1 : 2]));
   const names = sequence(...hosts.map(encodeAltName));
   return [

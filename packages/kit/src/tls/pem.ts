@@ -1,17 +1,18 @@
-// Reads users' PEM certificates and keys, whichever editor saved them, and explains what is wrong
-// with them. Certificates from etcd 2's era are signed with SHA-1, which Node rejects.
+// Reads and validates PEM certificates and keys that users supply, in any common text encoding.
+// Also supports old certificates from the time of etcd 2, whose SHA-1 signatures Node rejects by
+// default.
 import { X509Certificate, createPrivateKey } from 'node:crypto';
 import { DEFAULT_CIPHERS } from 'node:tls';
 import { errorMessage } from '../errors/errors.js';
 import { readLimitedSync } from '../files/read-limited.js';
 import { TextEncodingError, decodeText } from '../text/decode-text.js';
 
-/** A system's bundle of CAs has a few hundred KiB. */
+/** The size limit for a PEM file. For comparison, a system's CA bundle is a few hundred KiB. */
 const pemBytesMax = 16 * 1024 * 1024;
 
 /**
- * Returns the text of a PEM file. A binary file yields text without PEM blocks. Throws
- * `TooLargeError` or a system error.
+ * Reads a PEM file as text. A binary file is not an error here: the caller just finds no PEM blocks
+ * in it. Throws `TooLargeError` or a system error.
  */
 export function readPemFile(file: string): string {
   const bytes = readLimitedSync(file, pemBytesMax);
@@ -23,7 +24,7 @@ export function readPemFile(file: string): string {
   }
 }
 
-/** Each certificate of a PEM text, from BEGIN to END. */
+/** Extracts the certificates from a PEM text, including their BEGIN and END lines. */
 export function certificateBlocks(text: string): readonly string[] {
   return text.match(/-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g) ?? [];
 }
@@ -64,11 +65,11 @@ export function isWeaklySigned(text: string): boolean {
   return certificateBlocks(text).some((block) => {
     try {
       const { raw, subject, issuer } = new X509Certificate(block);
-      // A root certificate's signature is never verified.
+      // Ignore root certificates, because TLS never verifies their signature.
       if (subject === issuer) return false;
       return weakSignatures.some((id) => raw.includes(Buffer.from(id, 'hex')));
     } catch {
-      // The code that uses a damaged certificate rejects or skips it.
+      // Ignore a damaged certificate here. It is rejected or skipped later, when it is used.
       return false;
     }
   });

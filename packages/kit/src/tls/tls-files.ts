@@ -1,7 +1,7 @@
-// Loads a certificate, its key and the CAs from files that may be replaced at run time. They are
-// used both for listening (the server certificate, and verifying clients) and for dialing (the
-// client certificate, and verifying servers). If a replacement is unusable, the error is logged and
-// the previous contents stay in use (etcd 2.3 documentation, security.md; Go's crypto/tls).
+// Loads a certificate, its key and CA certificates from files, and reloads them when they change.
+// They serve both incoming and outgoing TLS connections. If a changed file is unusable, the error
+// is logged and the previous contents stay in use (etcd 2.3 documentation, security.md; Go's
+// crypto/tls).
 import { X509Certificate, constants } from 'node:crypto';
 import { statSync } from 'node:fs';
 import { createSecureContext } from 'node:tls';
@@ -48,7 +48,10 @@ type Content = {
   readonly ca: readonly string[];
 };
 
-/** The longest time after a file changes that new connections may still use the old contents. */
+/**
+ * How often the files are checked for changes. Until the next check, new connections still use the
+ * old contents.
+ */
 export const tlsReloadMs = 1_000;
 /** A client that never finishes its handshake is dropped. */
 const handshakeTimeoutMs = 10_000;
@@ -73,8 +76,8 @@ export class TlsFiles {
   }
 
   /**
-   * Returns the context for dialing, which presents the key pair, if any, and trusts the CAs. The
-   * default minimum is TLS 1.2.
+   * Returns the TLS context for outgoing connections. It trusts the CAs, and presents the client
+   * certificate if there is one. The minimum version defaults to TLS 1.2.
    */
   dialContext(): SecureContext {
     this.#dialContext ??= createSecureContext({
@@ -159,7 +162,7 @@ export class TlsFiles {
     this.#warnIfKeyIsExposed();
   }
 
-  /** Anyone who can read the key can impersonate this server. */
+  /** Warns if other users can access the key file, because they could impersonate this server. */
   #warnIfKeyIsExposed(): void {
     const { names, logger } = this.#options;
     if (names.keyFile === undefined) return;
@@ -213,14 +216,14 @@ export class TlsFiles {
     return { ...this.#baseContextOptions(), ca: this.#trustedCas(), secureOptions };
   }
 
-  /** Logs at most once per second, because anyone can connect repeatedly. */
+  /** Logs a failed TLS handshake. Logs at most once per second, so that a client cannot flood the log. */
   #logRejection(error: Error, socket: TLSSocket): void {
     const { clock, logger } = this.#options;
     const now = clock.now();
     if (now - this.#lastRejectionLoggedAt < 1_000) return;
     this.#lastRejectionLoggedAt = now;
-    // The socket has the reason why a certificate was rejected. In that case `error` says only that
-    // the connection was closed.
+    // If the client's certificate was rejected, the reason is on the socket, and `error` says only
+    // that the connection was closed.
     const certError = socket.authorizationError as Error | string | null | undefined;
     const reason =
       certError === 'INVALID_PURPOSE' ? serverOnlyCertMessage : errorMessage(certError ?? error);

@@ -13,11 +13,12 @@ const systemBundles = [
 ];
 
 /**
- * Returns the PEM certificates to pass to Node as `ca`. SSL_CERT_FILE replaces the system's bundle,
- * and the colon-separated SSL_CERT_DIR replaces the system's directory. That directory has the same
- * contents as the bundle, so the bundle is read for either, and is omitted only if both variables
- * are set. Node's built-in list is added if no bundle is read. Unreadable files are skipped. Each
- * certificate slows down the creation of every TLS context that uses it.
+ * Returns the PEM certificates to pass to Node as `ca`. Unreadable files are skipped.
+ *
+ * As in Go, SSL_CERT_FILE replaces the system's bundle, and SSL_CERT_DIR (colon-separated) replaces
+ * the system's certificate directory. The bundle and that directory hold the same certificates, so
+ * the bundle is read unless both variables are set. Node's built-in list is added only if the
+ * bundle is not read, because each certificate slows down the creation of TLS contexts.
  */
 export function trustedCertificates(
   environment: Readonly<Record<string, string | undefined>>,

@@ -1,4 +1,4 @@
-// Runs a task in rounds: periodically, and sooner when it is woken.
+// Runs a task periodically, and sooner when `wake` is called. Each run is called a round.
 import { errorMessage } from '../errors/errors.js';
 import type { Clock } from '../seams/clock.js';
 import type { Logger } from '../seams/log.js';
@@ -10,13 +10,13 @@ export type PeriodicTaskOptions = {
   /** The delay after a failed round. Defaults to `periodMs`. */
   readonly retryMs?: number;
   /**
-   * The delay between the first `wake` and its round, so that changes that arrive together are
-   * handled together.
+   * The debounce delay: how long a round waits after the first `wake`, so that a burst of changes
+   * is handled in one round.
    */
   readonly gatherMs: number;
   /**
-   * A cooldown factor. After a round, a `wake` is delayed by this multiple of the round's duration,
-   * up to 1 second. Defaults to 0.
+   * The cooldown factor. After a round that took T, `wake` cannot start the next one for `rest`
+   * times T (at most 1 second). Defaults to 0.
    */
   readonly rest?: number;
   readonly round: () => Promise<void>;
@@ -25,7 +25,10 @@ export type PeriodicTaskOptions = {
   readonly failure: string;
 };
 
-/** Caps the cooldown, because a long round has spent more time waiting for the store than working. */
+/**
+ * The longest cooldown. A slow round has mostly waited for the store instead of working, so it
+ * needs no longer pause.
+ */
 const cooldownMaxMs = 1_000;
 
 /** Runs one round at a time. The first round starts immediately. */
@@ -33,7 +36,7 @@ export class PeriodicTask {
   readonly #options: PeriodicTaskOptions;
   readonly #closing = new AbortController();
   readonly #loop: Promise<void>;
-  /** Aborted by a `wake` that came after the latest round started. */
+  /** Aborted when `wake` is called, and replaced at the start of each round. */
   #wakeup = new AbortController();
   #isFailing = false;
 

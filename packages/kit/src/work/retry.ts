@@ -4,8 +4,8 @@ import type { Clock } from '../seams/clock.js';
 import type { Prng } from '../seams/prng.js';
 
 /**
- * Generates delays that start at `firstMs` and double up to `maxMs`. Each is multiplied by 1 +-
- * `jitter`, a fraction from 0 to 1 that requires `prng`.
+ * Generates delays that start at `firstMs` and double up to `maxMs`. If `prng` is given, each delay
+ * varies randomly by up to `jitter`, a fraction from 0 to 1.
  */
 export function backoff(options: {
   readonly firstMs: number;
@@ -35,8 +35,8 @@ export class PollTimeoutError extends CodedError<'E_TIMEOUT'> {}
 /**
  * Calls `attempt` until it returns something other than undefined, and returns that value. The wait
  * between attempts grows from `intervalMs` (default 5) to `intervalMaxMs` (default 100). After
- * `timeoutMs`, throws a `PollTimeoutError` that names `what`, even if an attempt is hanging.
- * Rejects immediately if `signal` aborts or an attempt throws.
+ * `timeoutMs`, throws a `PollTimeoutError` whose message starts with `what`, even if an attempt is
+ * hanging. Rejects immediately if `signal` aborts or an attempt throws.
  */
 export async function poll<T>(
   attempt: () => T | undefined | Promise<T | undefined>,

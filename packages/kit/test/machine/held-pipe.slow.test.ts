@@ -13,7 +13,10 @@ import { poll } from '../../src/work/retry.js';
 
 const libraryUrl = JSON.stringify(new URL('../../dist/index.js', import.meta.url).href);
 
-/** Starts a child that connects to its owner as `owner`, runs `body`, and stays alive until something stops it. */
+/**
+ * Starts a child process that calls `connectToOwner`, runs `body` and then stays alive. `body` can
+ * use the result as `owner`.
+ */
 function startChild(
   body: string,
   environment: Readonly<Record<string, string>> = {},

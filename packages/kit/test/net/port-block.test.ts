@@ -1,4 +1,5 @@
-// Processes must never share a port block, or one could take ports that the other has not bound yet.
+// Tests that processes get separate port blocks, so that one cannot take a port that another is
+// about to bind.
 import { expect, it } from 'vitest';
 import { claimPortBlock } from '../../src/net/port-block.js';
 

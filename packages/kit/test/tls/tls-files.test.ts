@@ -1,5 +1,5 @@
-// Tests which certificate files are accepted, and the errors for the others. Behavior on
-// connections is tested in the packages that use the files.
+// Tests which certificate files `TlsFiles` accepts, and its error messages. TLS connections are
+// tested in the packages that use it.
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
@@ -62,7 +62,8 @@ function tryOpen(names: Partial<TlsFileNames>): string {
 }
 
 describe.runIf(hasOpenssl)('TlsFiles', () => {
-  // The `it.each` tables below are evaluated even when the suite is skipped.
+  // Without openssl, use empty files: the `it.each` tables below are evaluated even when the suite
+  // is skipped.
   const placeholder = { cert: writeFixture('nothing', ''), key: writeFixture('nothing', '') };
   const ca = hasOpenssl ? createTestAuthority(dir) : { ...placeholder, issue: () => placeholder };
   const pair = ca.issue('one');

@@ -1,5 +1,5 @@
-// Tests which certificates are trusted for each environment. The contents are placeholders, because
-// nothing here parses them.
+// Tests how SSL_CERT_FILE and SSL_CERT_DIR select the trusted certificates. The certificates are
+// fakes, because nothing here parses them.
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,5 +1,5 @@
-// The client listeners. They are bound first at startup, so that a port in use is reported at once.
-// Requests that arrive before the server is ready are queued.
+// The HTTP servers for client traffic. Their ports are bound early in startup, so that a port
+// conflict is reported immediately. Requests that arrive before the member is ready are queued.
 import { createServer } from 'node:http';
 import type { IncomingMessage, RequestListener, Server, ServerResponse } from 'node:http';
 import type { Server as TlsServer } from 'node:https';
@@ -56,7 +56,10 @@ export class ClientListeners {
   /** Undefined if only HTTP/1.1 is served. */
   readonly #protocols: ProtocolDetector | undefined;
   #handler: RequestListener | undefined;
-  /** Handlers by URL that take precedence over the main handler and do not wait for `serve`. */
+  /**
+   * Handlers by URL, registered with `serveEarly`. They take precedence over the main handler, and
+   * work before `serve` is called.
+   */
   readonly #earlyHandlers = new Map<string, RequestListener>();
   readonly #queuedRequests = new Set<readonly [IncomingMessage, HttpResponse]>();
   /** The most recent response of each connection. */
@@ -178,7 +181,8 @@ export class ClientListeners {
       handler(request, response);
       return;
     }
-    // The member may never reach quorum, so drop queued requests whose clients have disconnected.
+    // Queue the request until `serve` is called. That may never happen if the member cannot reach
+    // quorum, so remove the request when its client disconnects.
     const entry = [request, response] as const;
     this.#queuedRequests.add(entry);
     response.once('close', () => this.#queuedRequests.delete(entry));
@@ -198,7 +202,7 @@ export class ClientListeners {
       requestTimeout: requestTimeoutMs,
       connectionsCheckingInterval: connectionsCheckIntervalMs,
       noDelay: true,
-      // TCP keep-alive ends the watches of a client whose machine has disappeared.
+      // TCP keep-alive detects clients whose machine has crashed, so that their watches are closed.
       keepAlive: true,
       keepAliveInitialDelay: tcpKeepAliveMs,
     };

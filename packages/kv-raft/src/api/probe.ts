@@ -8,7 +8,7 @@ import type { V3Routes } from './v2/http/v3-service.js';
 export type ProbeTarget = {
   readonly backend: Backend;
   readonly v3: V3Routes | undefined;
-  /** False while client requests are queued until the member first reaches quorum. */
+  /** Whether the member serves clients. It is false until the member first reaches quorum. */
   readonly serves: boolean;
 };
 

@@ -13,7 +13,10 @@ export const rootName = 'root';
 /** The role of requests without credentials. */
 export const guestName = 'guest';
 
-/** Null if the request omitted the list, which etcd distinguishes from an empty one. */
+/**
+ * A list of role names or key patterns. It is null if the request omitted it, which etcd
+ * distinguishes from an empty list.
+ */
 export type Names = readonly string[] | null;
 
 export type User = {

@@ -27,7 +27,7 @@ export class AuthState {
     this.#store = store;
   }
 
-  /** False until auth is enabled. Cached in a field, because every key request checks it. */
+  /** Whether auth is enabled. The value is cached, because every key request checks it. */
   get enabled(): boolean {
     return this.#enabled;
   }
@@ -54,13 +54,13 @@ export class AuthState {
     return this.#lookUp(this.#users, usersPath, name, decodeUser);
   }
 
-  /** The root role is built in and not stored. */
+  /** Looks up a role. The root role is built in and always exists. */
   role(name: string): Stored<Role> | undefined {
     if (name === rootName) return { value: rootRole, modifiedIndex: 0 };
     return this.#lookUp(this.#roles, rolesPath, name, decodeRole);
   }
 
-  /** Returns sorted names. Like keys, names that start with "_" are hidden. */
+  /** Returns the sorted user names. Names that start with "_" are omitted, like hidden keys. */
   userNames(): readonly string[] {
     return this.#listNames(usersPath).sort(compareBytes);
   }
@@ -70,7 +70,10 @@ export class AuthState {
     return [...this.#listNames(rolesPath), rootName].sort(compareBytes);
   }
 
-  /** Caches only entries that exist, so that an attacker cannot fill the cache with made-up names. */
+  /**
+   * Looks up a user or role. Misses are not cached, so that an attacker cannot fill the cache with
+   * made-up names.
+   */
   #lookUp<T>(
     cache: Map<string, Stored<T>>,
     dir: string,

@@ -5,7 +5,7 @@ export type Credentials = { readonly name: string; readonly password: string };
 const base64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-/** Returns undefined if the header is not valid Basic auth. */
+/** Returns the user name and password, or undefined if the header is not valid Basic auth. */
 export function parseBasic(header: string): Credentials | undefined {
   if (header.slice(0, 6).toLowerCase() !== 'basic ') return undefined;
   const encoded = header.slice(6);

@@ -1,6 +1,6 @@
-// Provides the source of the bcrypt library to a worker that is started from a string. This works
-// the same from sources, compiled files and a bundle. For a self-contained program, tools/bundle.js
-// replaces this module with the text itself.
+// Provides the bcrypt library as source text, so that the hashing worker can be started from a
+// string. That works whether the program runs from sources, compiled files or a bundle. In a
+// bundle, tools/bundle.js replaces this module with the text itself.
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 

@@ -1,6 +1,6 @@
-// A bounded, fair queue of jobs for one worker. It serves addresses round-robin, and users
-// round-robin within each address, however many jobs each submits. When it is full, it drops a job
-// of the heaviest requester.
+// A bounded job queue for one worker, which is fair between requesters. It serves addresses
+// round-robin, and users round-robin within each address. When it is full, it drops a job of the
+// requester with the most queued jobs.
 
 /**
  * Identifies a requester, from the broadest group to the narrowest, such as [address, user]. All
@@ -17,8 +17,8 @@ export class FairQueue<Job> {
   }
 
   /**
-   * If the queue overflows, returns the evicted job. It belongs to the heaviest requester, and may
-   * be `job` itself.
+   * Adds a job. If the queue overflows, evicts and returns a job of the requester with the most
+   * queued jobs, which may be `job` itself.
    */
   add(requester: RequesterKey, job: Job): Job | undefined {
     this.#root.add(requester, job);

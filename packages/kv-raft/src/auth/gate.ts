@@ -1,7 +1,7 @@
-// Authorizes v2 requests. Keys are checked against the user's roles, or the guest role for
-// anonymous requests. Membership and auth changes require the root role. As in etcd, the decision
-// uses this member's current data and precedes the proposal. Log entries carry no identity, so no
-// member can apply an entry that another rejects.
+// Authorizes v2 requests. Key access is checked against the user's roles, or the guest role for
+// anonymous requests. Membership and auth changes require the root role.
+// As in etcd, the member that receives a request decides before proposing it, using its local data.
+// Log entries carry no identity, so members cannot disagree about whether to apply one.
 import type { AuthState } from './auth-state.js';
 import { guestName, rootName } from './auth-data.js';
 import type { User } from './auth-data.js';
@@ -24,9 +24,9 @@ export type Sender = {
 export type RootGate = Pick<Gate, 'enabled' | 'isRoot'>;
 
 /**
- * Combines the root checks of both APIs, for v2 membership changes and other root-only HTTP routes.
- * Each API that has auth enabled must admit the sender. In contrast, v3 calls check only v3 auth,
- * and /v2/auth only v2 auth.
+ * Combines the v2 and v3 root checks: the sender must pass each one whose API has auth enabled.
+ * This guards v2 membership changes and other root-only HTTP routes. It does not apply to v3 calls
+ * or /v2/auth, which each check only their own API.
  */
 export function combineRootGates(v2: RootGate, v3: RootGate | undefined): RootGate {
   if (v3 === undefined) return v2;
@@ -41,7 +41,10 @@ export function combineRootGates(v2: RootGate, v3: RootGate | undefined): RootGa
   };
 }
 
-/** Verification is retried if the password changes meanwhile. After this many attempts, the user is rejected. */
+/**
+ * How many times a password is verified if it keeps changing during verification. After that, the
+ * user is rejected.
+ */
 const attemptsMax = 3;
 
 export class Gate {
@@ -53,7 +56,7 @@ export class Gate {
     this.#passwords = passwords;
   }
 
-  /** While auth is disabled, everything is allowed and callers can skip the checks. */
+  /** Whether auth is enabled. If not, everything is allowed and callers can skip the checks. */
   get enabled(): boolean {
     return this.#state.enabled;
   }

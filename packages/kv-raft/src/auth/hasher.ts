@@ -4,13 +4,13 @@ import { Worker } from 'node:worker_threads';
 import { bcryptSource } from './bcrypt-source.js';
 
 /**
- * bcrypt ignores bytes beyond this. golang.org/x/crypto/bcrypt truncates silently, but Corral
- * rejects longer passwords.
+ * The maximum password length, because bcrypt ignores any further bytes. Go's bcrypt truncates
+ * silently, but Corral rejects longer passwords.
  */
 export const passwordBytesMax = 72;
-/** About five seconds of work. Further requests are told to retry. */
+/** Maximum number of queued hashes, which is about five seconds of work. Further requests are told to retry. */
 const pendingMax = 64;
-/** 2^10 rounds, as in etcd. */
+/** The default cost is 2^10 rounds, as in etcd. */
 export const defaultBcryptCost = 10;
 
 type Job = {
@@ -21,12 +21,12 @@ type Job = {
 type WorkerResult = { readonly id: number; readonly hash: string };
 
 export interface PasswordHasher {
-  /** Hashes with a new salt. Resolves to undefined if the queue is full. Each step of `cost` doubles the time. */
+  /** Hashes with a new salt. Resolves to undefined if the queue is full. Raising `cost` by one doubles the time. */
   hash(password: string, cost?: number): Promise<string | undefined>;
   /**
-   * Hashes `password` with the cost and salt of the hash `like`, so the result equals `like` if the
-   * password is right. Resolves to '' if `like` is not a bcrypt hash, and to undefined if the queue
-   * is full.
+   * Hashes `password` with the cost and salt of `referenceHash`, so the two hashes are equal if the
+   * password is right. Resolves to '' if `referenceHash` is not a bcrypt hash, and to undefined if
+   * the queue is full.
    */
   hashLike(password: string, like: string): Promise<string | undefined>;
   close(): Promise<void>;

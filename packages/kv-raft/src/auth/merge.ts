@@ -13,7 +13,7 @@ export function authError(status: number, message: string): Rejection {
 
 /** A requested change to an existing user. */
 export type UserChange = {
-  /** Undefined keeps the current password. */
+  /** The new password hash, or undefined to keep the current one. */
   readonly password: string | undefined;
   readonly grant: readonly string[];
   readonly revoke: readonly string[];
@@ -71,12 +71,13 @@ function mergePatterns(
     }
     patterns.add(pattern);
   }
-  // Unlike with a user's roles, revoking a permission that was not granted is not an error.
+  // Revoking a permission that was never granted is allowed, whereas revoking an ungranted role
+  // from a user is an error.
   for (const pattern of change.revoke[kind] ?? []) patterns.delete(pattern);
   return { ok: true, value: [...patterns].sort(compareBytes) };
 }
 
-/** As in etcd, a missing list differs from an empty one. */
+/** Compares two lists. As in etcd, a missing list differs from an empty one. */
 function sameNames(left: Names, right: Names): boolean {
   if (left === null || right === null) return left === right;
   return left.length === right.length && left.every((name, i) => name === right[i]);

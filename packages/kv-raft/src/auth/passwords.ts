@@ -12,18 +12,24 @@ export type Verdict = 'right' | 'wrong' | 'busy';
 
 /** The size of the cache of verified passwords. The oldest entry is evicted first. */
 const verifiedMax = 4096;
-/** Limit on the distinct passwords that one address may have pending for one user. */
+/** Maximum number of different passwords that one address may have waiting for verification for one user. */
 const pendingPerRequesterMax = 8;
-/** Limit on all queued passwords: about five seconds of work. */
+/** Maximum number of passwords waiting for verification in total, which is about five seconds of work. */
 const queuedMax = 48;
 
 export class Passwords {
   readonly #hasher: PasswordHasher;
   readonly #revision: () => number;
   readonly #cost: number;
-  /** Used for nonexistent users. A comparison with it takes the usual time and never matches. */
+  /**
+   * A hash that no password matches. It is used for nonexistent users, so that their logins take as
+   * long as any other.
+   */
   readonly #dummyHash: string;
-  /** Random for each process, so that the cache reveals nothing about the passwords. */
+  /**
+   * The key for the cache's digests. It is random for each process, so that the cache reveals
+   * nothing about the passwords.
+   */
   readonly #hmacKey = randomBytes(32);
   readonly #verified = new Set<string>();
   readonly #running = new Map<string, Promise<Verdict>>();
@@ -46,9 +52,9 @@ export class Passwords {
   }
 
   /**
-   * `storedHash` is undefined if the user does not exist, which takes just as long to verify.
-   * `address` is the client's. It is used for fairness, so that a flood from one address cannot
-   * lock out others.
+   * Checks a password against `storedHash`, which is undefined for a nonexistent user. Both cases
+   * take equally long. Checks are queued fairly by client `address`, so that a flood from one
+   * address cannot lock out others.
    */
   async verify(
     credentials: Credentials,
@@ -78,13 +84,16 @@ export class Passwords {
     return this.#hasher.close();
   }
 
-  /** Limits the pending passwords per address and user, so that one user cannot crowd out the others. */
+  /**
+   * Waits for the hasher and checks the password. Each address may queue only a few passwords per
+   * user, so that one user cannot crowd out the others.
+   */
   async #queueAndCompare(
     { name, password }: Credentials,
     storedHash: string | undefined,
     address: string,
   ): Promise<Verdict> {
-    // All nonexistent users share the key "/", which is not a valid name.
+    // All nonexistent users share one limit, under "/", which cannot be a real user name.
     const requester = [address, storedHash === undefined ? '/' : name];
     const requesterId = JSON.stringify(requester);
     const pendingCount = this.#pendingCounts.get(requesterId) ?? 0;

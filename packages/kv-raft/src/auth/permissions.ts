@@ -2,8 +2,8 @@
 // "/foo*" covers /foobar, but "/foo/*" does not. See authentication.md in the etcd 2.3
 // documentation.
 //
-// etcd compares the path as it was sent, so "/a/*" permits listing "/a/" but not "/a". Corral
-// ignores trailing slashes and permits both (see `covers`).
+// Unlike etcd, Corral ignores trailing slashes in the request (see `covers`). With the pattern
+// "/a/*", etcd permits listing "/a/" but not "/a", and Corral permits both.
 import { rootName } from './auth-data.js';
 import type { Role } from './auth-data.js';
 
@@ -11,13 +11,16 @@ export type KeyMethodName = 'GET' | 'HEAD' | 'PUT' | 'POST' | 'DELETE';
 
 export type KeyAccess = {
   readonly method: KeyMethodName;
-  /** Canonical, such as "/" or "/a/b", with no trailing slash. */
+  /** The key in canonical form, such as "/" or "/a/b", with no trailing slash. */
   readonly key: string;
   /** Whether the request also affects everything under the key. Only a prefix pattern can permit that. */
   readonly recursive: boolean;
 };
 
-/** The root role permits everything. Other roles permit nothing for an unknown method. */
+/**
+ * Returns whether a role permits the access. The root role permits everything, and other roles deny
+ * unknown methods.
+ */
 export function permits(role: Role, access: KeyAccess): boolean {
   if (role.role === rootName) return true;
   const patterns = selectPatterns(role, access.method) ?? [];
@@ -43,8 +46,8 @@ function covers(pattern: string, { method, key, recursive }: KeyAccess): boolean
   if (!pattern.endsWith('*')) return !recursive && trimTrailingSlash(pattern) === key;
   const prefix = pattern.slice(0, -1);
   if (key.startsWith(prefix)) return true;
-  // Reading or posting to a directory concerns its children, so "/a/*" is enough for "/a". Writing
-  // or deleting the directory itself is not covered.
+  // A GET or POST on a directory only reads or adds children, so the pattern "/a/*" permits it on
+  // "/a". It does not permit writing or deleting "/a" itself.
   const targetsChildren = method === 'GET' || method === 'HEAD' || method === 'POST';
   return targetsChildren && prefix === `${key}/`;
 }

@@ -1,5 +1,5 @@
-// The `etcd2 backup` command, which `etcdctl backup` runs. It lives here because only this package
-// knows the on-disk format. etcdctl finds the command by its program name.
+// Implements the `etcd2 backup` subcommand, which `etcdctl backup` runs by looking up the `etcd2`
+// program. It lives in this package because only this package knows the on-disk format.
 import {
   errorMessage,
   goFlagsMessage,
@@ -12,7 +12,7 @@ import { backUp } from './backup.js';
 
 const flagNames = ['data-dir', 'wal-dir', 'backup-dir', 'backup-wal-dir'];
 
-/** Returns the exit code: 0 on success, 1 if the backup failed, 2 for a usage error. */
+/** Runs the backup. Returns the exit code: 0 on success, 1 on failure, 2 for a usage error. */
 export async function runBackup(
   args: readonly string[],
   stderr: (text: string) => void,

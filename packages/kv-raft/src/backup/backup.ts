@@ -1,7 +1,8 @@
 // Backs up a member's data directory. The backup holds the newest snapshot and the log entries
-// after it, under new cluster and member IDs, so that it can never contact the old cluster. The
-// source is neither modified nor locked, so a running member can be backed up. Restoring is the job
-// of --force-new-cluster. (etcd 2.3 documentation, admin_guide.md, "Disaster recovery")
+// after it. It gets new cluster and member IDs, so that it can never contact the old cluster. The
+// source is neither modified nor locked, so a running member can be backed up. To restore a backup,
+// start a member from it with --force-new-cluster. (etcd 2.3 documentation, admin_guide.md,
+// "Disaster recovery")
 import type { Logger, Prng } from '@corral/kit';
 import { defaultPeerUrls } from '../bootstrap/force-new-cluster.js';
 import { createMember, inspectDataDir } from '../disk/data-dir.js';
@@ -23,11 +24,9 @@ export type BackupOptions = Omit<DataDirOptions, 'dataDir' | 'walDir'> & {
 
 export type BackupResult = {
   readonly identity: Identity;
-  /**
-   * The index of the last entry in the backup. `commitIndex` is the last index that the member knew
-   * to be committed.
-   */
+  /** The index of the last entry in the backup. */
   readonly lastIndex: number;
+  /** The highest index that the member knew to be committed. */
   readonly commitIndex: number;
 };
 
@@ -45,7 +44,7 @@ export async function backUp(options: BackupOptions): Promise<BackupResult> {
   const commitIndex = Math.max(hardState.commit, snapshotIndex);
   const entriesAfterSnapshot = entries.filter(({ index }) => index > snapshotIndex);
   const target = { ...options, ...to, walDir: to.walDir };
-  // An injected file system is not shared with other processes, so it needs no lock.
+  // Only the real file system needs a lock. Other processes cannot access an injected one.
   const lock = fs === undefined ? await acquireDataDir(target) : undefined;
   try {
     requireEmptyDataDir(to.dataDir);

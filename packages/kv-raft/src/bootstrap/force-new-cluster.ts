@@ -14,9 +14,9 @@ import { compareIds } from '../member/common/ids.js';
 export const defaultPeerUrls = ['http://localhost:2380', 'http://localhost:7001'];
 
 /**
- * Appends the forced membership changes to the log and returns the state to start with. `peerUrls`
- * is used if this member is not yet a voter, as after a backup (etcd uses the localhost URLs).
- * Rejects on a disk failure.
+ * Removes all other members by appending membership changes to the log, and returns the resulting
+ * state. If this member is not a voter, as after a backup, it is added with `peerUrls` (etcd uses
+ * the localhost URLs). Rejects on a disk failure.
  */
 export async function forceNewCluster(
   recovered: RecoveredState,
@@ -45,10 +45,11 @@ export async function forceNewCluster(
 }
 
 /**
- * Returns the state of a single-member cluster and the entries appended to reach it. All log
- * entries are kept. etcd drops those not known to be committed, but the commit index is persisted
- * after the response to the client, so they may include an acknowledged write. `snapshotMemberIds`
- * lists the members in the snapshot's state machine, which may include members that are not voters.
+ * Returns the state of a single-member cluster and the entries appended to reach it.
+ * `snapshotMemberIds` lists all members in the snapshot, including non-voters.
+ *
+ * Unlike etcd, this keeps entries that are not known to be committed. The commit index is persisted
+ * only after the client gets its response, so those entries may include an acknowledged write.
  */
 export function toSingleMemberState(
   recovered: RecoveredState,
@@ -61,7 +62,7 @@ export function toSingleMemberState(
   const { identity, snapshot, entries, hardState } = recovered;
   const snapshotIndex = snapshot?.meta.index ?? 0;
   const voters = new Set<NodeId>(snapshot?.meta.voters ?? []);
-  // Also remove members that were announced but never joined.
+  // Include non-voters, so that members that were added but never connected are removed too.
   const members = new Set<NodeId>([
     ...voters,
     ...(snapshot?.meta.learners ?? []),
@@ -89,7 +90,7 @@ export function toSingleMemberState(
   return { state, appended };
 }
 
-/** Returns the IDs of all members in `snapshot`, including those that were only announced. */
+/** Returns the IDs of all members in `snapshot`, including those that have not become voters yet. */
 function readSnapshotMemberIds(snapshot: RecoveredState['snapshot']): readonly NodeId[] {
   if (snapshot === undefined) return [];
   const machine = new V2Machine(() => undefined);

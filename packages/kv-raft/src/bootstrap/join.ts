@@ -1,5 +1,5 @@
-// Plans how a member joins a running cluster that has already added it, and checks that a member of
-// a new cluster has not been bootstrapped before.
+// Bootstrap steps that query other members: joining a running cluster, and checking that a member
+// of a new cluster has not run before.
 import { fetchCluster } from '@corral/etcd-client';
 import type { DialOptions } from '@corral/kit';
 import { BootstrapError } from '@corral/server-kit';
@@ -10,7 +10,10 @@ import { alreadyBootstrappedError } from '../member/common/ids.js';
 const joinTimeoutMs = 10_000;
 const checkTimeoutMs = 1_000;
 
-/** Handles --initial-cluster-state existing. Throws BootstrapError (E_JOIN) with etcd's messages. */
+/**
+ * Plans how to join a running cluster that has already added this member
+ * (`--initial-cluster-state existing`). Throws BootstrapError with etcd's messages.
+ */
 export async function planJoin(
   config: ServerConfig,
   dialOptions: DialOptions,
@@ -76,8 +79,8 @@ export async function planJoin(
 }
 
 /**
- * Asks the other members of a new cluster whether this member has run before. A member that lost
- * its data must not rejoin under the same ID, or it could vote twice in one term.
+ * Rejects if the other members report that this member has run before. A member that lost its data
+ * must not rejoin under the same ID, or it could vote twice in one term.
  */
 export async function rejectIfBootstrapped(
   plan: BootstrapPlan & { readonly kind: 'new' },

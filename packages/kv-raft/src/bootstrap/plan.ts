@@ -1,6 +1,6 @@
-// Describes how a member without a log gets its identity and initial members: from the initial
-// cluster, through discovery, or by joining a running cluster. (etcd 2.3 documentation,
-// clustering.md)
+// A bootstrap plan gives a new member its ID and its initial member list. These come from
+// --initial-cluster, from discovery, or from the running cluster that the member joins. (etcd 2.3
+// documentation, clustering.md)
 import type { NodeId } from '@corral/raft';
 import { BootstrapError } from '@corral/server-kit';
 import type { ServerConfig } from '../config/config.js';
@@ -20,14 +20,14 @@ export type BootstrapPlan =
       /** Sorted by numeric ID. */
       readonly members: readonly BootstrapMember[];
     }
-  /** The member starts with an empty log and receives everything from the leader. */
+  /** Join a running cluster. The member starts with an empty log and catches up from the leader. */
   | {
       readonly kind: 'join';
       readonly clusterId: string;
       readonly memberId: NodeId;
       readonly members: readonly BootstrapMember[];
     }
-  /** The discovery cluster is full, so the process runs as a proxy for these peers. */
+  /** The cluster found through discovery is full, so run as a proxy for its members. */
   | { readonly kind: 'proxy'; readonly peerUrls: readonly string[] };
 
 /** Plans a new cluster whose members are known. Throws BootstrapError. */

@@ -55,9 +55,9 @@ export async function resolveBootstrap(
 }
 
 /**
- * Returns the configuration with the initial cluster resolved from DNS SRV records, if used. If the
- * member's advertised peer URLs resolve to the same addresses as its entry in the cluster, that
- * entry's URLs replace them.
+ * Returns the configuration with its final initial cluster, which may come from DNS SRV records.
+ * The cluster may list this member under other peer URLs than it advertises. If both resolve to the
+ * same addresses, the listed URLs become the advertised ones.
  */
 async function resolveInitialCluster(options: StartOptions): Promise<ServerConfig> {
   const config = { ...options.config, initialCluster: await lookUpInitialCluster(options) };

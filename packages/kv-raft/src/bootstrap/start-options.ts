@@ -17,7 +17,7 @@ export type StartOptions = ServerContext & {
   readonly commandLine: readonly string[];
   /** Called when all of the member's code is loaded, just before it applies its log. */
   readonly onLoaded?: (() => void) | undefined;
-  /** Called once the member is running, so that it can be stopped while it still waits for its peers. */
+  /** Called once the member is running, even if it is still waiting for its peers. `stop` shuts it down. */
   readonly onRunning?: ((stop: Stop) => void) | undefined;
   /** Called when the process must exit because the disk failed or the log is inconsistent. */
   readonly onFatal: (error: unknown) => void;

@@ -1,4 +1,4 @@
-// Parses `--auth-token`, which selects either simple tokens (stored by the members) or
+// Parses `--auth-token`, which selects the token type: simple tokens, which the members store, or
 // self-contained JSON Web Tokens.
 import { nearestName, parseGoDuration } from '@corral/kit';
 import { Refused } from '@corral/server-kit';
@@ -25,14 +25,17 @@ export type WebTokenOptions = {
   readonly publicKey: string | undefined;
   readonly privateKey: string | undefined;
   readonly ttlMs: number;
-  /** Unknown options, which etcd ignores rather than rejects. */
+  /** Names of unrecognized options. As in etcd, they are not an error. */
   readonly unknown: readonly string[];
 };
 
 const knownOptions = ['sign-method', 'pub-key', 'priv-key', 'ttl'];
 const defaultTtl = '5m';
 
-/** Returns undefined for simple tokens. Throws `Refused` if the value is invalid. */
+/**
+ * Parses `--auth-token` into JWT options, or undefined if it selects simple tokens. Throws
+ * `Refused` if the value is invalid.
+ */
 export function readAuthToken(text: string): WebTokenOptions | undefined {
   const [kind, ...optionArgs] = text.split(',');
   if (kind === 'simple' || kind === '') return undefined;

@@ -33,8 +33,8 @@ const flagAliases = new Map([
 ]);
 
 /**
- * Suggesting the nearest name is slow, and a file with more unknown settings than this is not an
- * etcd config anyway.
+ * Only this many unknown settings get a "Did you mean" hint. Finding a similar name is slow, and a
+ * file with more unknown settings is not an etcd config anyway.
  */
 const hintsMax = 100;
 
@@ -42,8 +42,8 @@ const hintsMax = 100;
 const listFlagPattern = /^(cipher-suites|log-outputs|.*-cert-allowed-(hostname|cn))$/;
 
 /**
- * Parses YAML 1.1 without time types, like etcd's parser: `yes` is true, the last of duplicate keys
- * wins, a CR ends a line, and only the first document is read.
+ * Parses the file as etcd's parser does, as YAML 1.1 without time types. So `yes` is true, the last
+ * duplicate key wins, a CR ends a line, and only the first document is read.
  */
 export function parseConfigText(text: string): unknown {
   const document = parseDocument(text.replace(/\r\n?/g, '\n'), {

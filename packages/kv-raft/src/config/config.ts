@@ -29,7 +29,7 @@ import { changedFeatures, features, readFeatures } from './features.js';
 import { etcd2, etcd2WithV3, withEtcd3Defaults } from './flags.js';
 import { readV3Settings } from './v3-settings.js';
 
-/** The server configuration. Its fields are declared by the `read…` functions below, one group each. */
+/** The server configuration. The `read…` functions below define and document its fields. */
 export type ServerConfig = Readonly<ReturnType<typeof convert>>;
 
 export type ConfigResult = FlagsResult<ServerConfig>;
@@ -69,8 +69,8 @@ function selectProgramVariant(
 }
 
 /**
- * Returns notices about feature gates that have no effect in Corral. Throws `Refused` for
- * unsupported or conflicting gates.
+ * Validates `--feature-gates`, and returns a notice for each changed gate that has no effect in
+ * Corral. Throws `Refused` for unsupported or conflicting gates.
  */
 function checkFeatureGates({ values, given }: CollectedFlags): readonly string[] {
   const text = values.get('feature-gates') ?? '';
@@ -101,7 +101,7 @@ function checkFeatureGates({ values, given }: CollectedFlags): readonly string[]
   });
 }
 
-/** Converts the collected values to typed settings. Some of the steps append to `warnings`. */
+/** Converts the collected flag values to a typed configuration. */
 function convert(program: Program, collected: CollectedFlags) {
   const settings = createSettings(collected);
   const warnings = [...collected.warnings];
@@ -156,7 +156,7 @@ function readClustering(settings: Settings, program: Program) {
     initialClusterState: text('initial-cluster-state') === 'existing' ? 'existing' : 'new',
     initialClusterToken: text('initial-cluster-token'),
     advertiseClientUrls: urls('advertise-client-urls'),
-    /** False if the flag was not set. With discovery, the URLs are then derived automatically. */
+    /** Whether `--advertise-client-urls` was set. If not, a member that uses discovery derives the URLs itself. */
     advertiseClientUrlsGiven: given.has('advertise-client-urls'),
     discovery: optional('discovery'),
     /** The domain in which to look up SRV records. */
@@ -166,11 +166,14 @@ function readClustering(settings: Settings, program: Program) {
     discoveryFallback: text('discovery-fallback') === 'exit' ? 'exit' : 'proxy',
     discoveryProxy: optional('discovery-proxy'),
     strictReconfigCheck: isEnabled('strict-reconfig-check'),
-    /** Undefined means etcd's default. */
+    /** The maximum number of learners, or undefined for etcd's default. */
     learnersMax: optional('max-learners') === undefined ? undefined : number('max-learners'),
     /** Whether to serve clients even while there is no leader, as etcd 2.3 does. */
     servesAlone: program.defaults === '2.3',
-    /** Whether startup completes without a quorum. The node's boot and other units wait for etcd2.service. */
+    /**
+     * Whether startup can complete without a quorum. etcd2 needs this because the node's boot and
+     * other systemd units wait for etcd2.service.
+     */
     startsAlone: program.name === 'etcd2',
   } as const;
 }

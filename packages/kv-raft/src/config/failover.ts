@@ -1,6 +1,9 @@
 // Failover modes, which determine what clients see when the leader is lost.
 export const failovers = [
-  /** Behave like etcd: lost requests have an unknown outcome, and an election waits for its timeout. */
+  /**
+   * Behave like etcd: requests sent to the lost leader have an unknown outcome, and followers wait
+   * for the election timeout.
+   */
   'etcd',
   /** Minimize disruption: lost requests are retried, and a killed leader is replaced immediately. */
   'quick',

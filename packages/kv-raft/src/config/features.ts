@@ -9,8 +9,9 @@ export type Feature = {
   readonly stage: 'Alpha' | 'Beta';
   /** The equivalent flag in etcd 3.5. */
   readonly formerly?: string;
-  /** Why the gate has no effect in Corral. `missing` instead says why it is unsupported, as for flags. */
+  /** Set if the gate has no effect in Corral, and says why. */
   readonly idle?: string;
+  /** Set if Corral does not support the gate, and says why. */
   readonly missing?: string;
 };
 
@@ -76,8 +77,8 @@ export const features: readonly Feature[] = [
 export const featureNames = features.map(({ name }) => name).join(', ');
 
 /**
- * Parses `A=true,B=false`, expanding AllAlpha and AllBeta to the features of that stage. Throws an
- * Error with etcd's message.
+ * Parses a `--feature-gates` value such as `A=true,B=false`. AllAlpha and AllBeta expand to all
+ * features of that stage. Throws an Error with etcd's message if the value is invalid.
  */
 export function readFeatures(text: string): ReadonlyMap<string, boolean> {
   const stageGates = new Map<string, boolean>();

@@ -43,7 +43,7 @@ function flag(
   return { name, kind, fallback, help, ...extras };
 }
 
-/** Defines a flag that has the prefix `experimental-` in etcd 3.5. */
+/** Defines a flag that etcd 3.5 names `experimental-NAME`, and that accepts both names. */
 function formerlyExperimental(
   ...[name, kind, fallback, help, extras]: Parameters<typeof flag>
 ): UngroupedFlag {
@@ -688,8 +688,8 @@ const etcd2PeerUrls = `${defaultPeerUrl},http://localhost:7001`;
 const etcd2ClientUrls = `${defaultClientUrl},http://localhost:4001`;
 
 /**
- * How etcd 2.3 differs in flags that it shares with etcd 3.6. These overrides also apply with
- * `--defaults=3.6`, because leaving CORS off is safer.
+ * Overrides for flags whose default or help text differs between etcd 2.3 and 3.6. They apply even
+ * with `--defaults=3.6`, because leaving CORS off is safer.
  */
 const etcd2Overrides: Readonly<Record<string, Partial<UngroupedFlag>>> = {
   'listen-peer-urls': { fallback: etcd2PeerUrls },
@@ -710,7 +710,7 @@ const etcd2LenientDefaults: Readonly<Record<string, Partial<UngroupedFlag>>> = {
   'strict-reconfig-check': { fallback: 'false' },
 };
 
-/** Copies the named flags of etcd 3.6 into a group of the etcd 2.3 help text, with the overrides for 2.3. */
+/** Returns the named etcd 3.6 flags with the etcd 2.3 overrides applied, for the help section `groupName`. */
 function sharedFlags(groupName: string, ...names: readonly string[]): readonly Flag[] {
   return etcd.flags
     .filter((definition) => names.includes(definition.name))
@@ -786,7 +786,7 @@ export const etcd2: Program = {
   flags: etcd2Flags,
   refused: ['peers', 'peers-file'],
   ignored: ignoredFlags,
-  // Like the refused and ignored flags, these come from etcd 0.4. Each takes ip:port.
+  // Maps the address flags of etcd 0.4, which take ip:port, to the URL flags that replace them.
   legacyAddresses: new Map([
     ['addr', 'advertise-client-urls'],
     ['bind-addr', 'listen-client-urls'],
@@ -798,8 +798,8 @@ export const etcd2: Program = {
 const etcd2FlagNames = new Set([...etcd2Flags.map(({ name }) => name), 'config-file']);
 
 /**
- * `etcd2` with the v3 API enabled. Unsupported etcd 3.6 flags are left out, so they are as unknown
- * as in etcd 2.3.
+ * `etcd2` with the v3 API enabled, which adds the flags of etcd 3.6. Those that Corral does not
+ * support are left out, so they are rejected as unknown, as in etcd 2.3.
  */
 export const etcd2WithV3: Program = {
   ...etcd2,
@@ -815,7 +815,10 @@ export const etcd2WithV3: Program = {
   ],
 };
 
-/** Returns a variant of `etcd2` that behaves like `etcd` toward clients but keeps its own command line. */
+/**
+ * Implements `--defaults=3.6`: returns an `etcd2` program with the same flags but the client-facing
+ * defaults of etcd 3.6.
+ */
 export function withEtcd3Defaults(program: Program): Program {
   const strictFlags = etcd.flags.filter(({ name }) => name in etcd2LenientDefaults);
   const flags = program.flags.map(

@@ -3,7 +3,7 @@
 /** The default and minimum size of the watch history, in events (-watch-history). */
 export const defaultWatchHistory = 1_000;
 
-/** Request limits that are stricter than etcd's built-in ones (-limit-*). 0 means no extra limit. */
+/** The defaults of the -limit-* flags, which tighten etcd's built-in request limits. 0 means no extra limit. */
 export const noLimits = {
   /** Size of the request line and headers. */
   headBytes: 0,

@@ -1,4 +1,5 @@
-// Reads the v3 API settings from the flags. A program that lacks these flags gets etcd's defaults.
+// Reads the v3 API settings from the command-line flags. A flag that the program does not define
+// gets etcd's default.
 import type { GrpcOptions } from '@corral/grpc';
 import { parseGoBoolean, parseGoDuration, parseGoInteger, parseGoUnsigned } from '@corral/kit';
 import { Refused } from '@corral/server-kit';
@@ -24,11 +25,14 @@ export type V3Settings = {
   readonly timesCalls: boolean;
   /** The names of the enabled feature gates. */
   readonly features: ReadonlySet<string>;
-  /** Undefined disables automatic compaction, so all history is kept. */
+  /** The automatic compaction policy, or undefined to keep all history. */
   readonly compaction: AutoCompaction | undefined;
 };
 
-/** `flagValue` returns the value of a flag, or '' if the program has no such flag. Throws `Refused`. */
+/**
+ * Reads the v3 settings. `flagValue` returns the value of a flag, or '' if the program has no such
+ * flag. Throws `Refused` for an invalid value.
+ */
 export function readV3Settings(flagValue: (flag: string) => string): V3Settings {
   const unsignedFlag = (name: string): number | undefined => parseGoUnsigned(flagValue(name));
   const durationFlag = (name: string): number | undefined => parseGoDuration(flagValue(name));
@@ -83,7 +87,10 @@ function omitUndefined<Values extends object>(
   return Object.fromEntries(entries) as ReturnType<typeof omitUndefined<Values>>;
 }
 
-/** A plain number means hours in periodic mode and revisions in revision mode. (etcd 3.5, embed/etcd.go) */
+/**
+ * Parses the auto-compaction flags. A retention without a unit means hours in periodic mode, and
+ * revisions in revision mode. (etcd 3.5, embed/etcd.go)
+ */
 function readCompaction(mode: string, retention: string): AutoCompaction | undefined {
   const count = /^\+?\d+$/.test(retention) ? Number(retention) : undefined;
   if (retention === '' || count === 0) return undefined;

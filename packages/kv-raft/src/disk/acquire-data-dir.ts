@@ -1,5 +1,6 @@
-// Gives one process at a time exclusive use of a data directory. It takes both a claim, which is
-// visible across containers, and the PID-based lock that older versions know.
+// Gives one process at a time exclusive use of a data directory. It takes two locks: a claim (see
+// claim.ts), which works across containers, and the PID-based lock that older Corral versions
+// check.
 import { mkdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { claimDirectory, removeStaleMarker } from './claim.js';
@@ -36,8 +37,8 @@ export async function acquireDataDir(options: DataDirOptions, onLost?: OnLost): 
 }
 
 /**
- * Frees space for the claims, which are tiny but need an inode each. Returns false if there was no
- * reserve to release.
+ * Tries to free disk space for the lock files, which are tiny but need an inode each. Removes the
+ * marker of a dead lock holder and the reserve file. Returns false if there was no reserve file.
  */
 async function freeSpace(options: DataDirOptions): Promise<boolean> {
   const { dataDir, walDir = dataDir, fs = realDiskFs } = options;

@@ -1,7 +1,9 @@
-// Ensures that only one process uses a directory, even if the processes cannot see each other, such
-// as two containers that share a volume. A claim is a symlink that points to its holder's liveness
-// marker. A dead holder's claim may only be removed while holding a second claim, named after that
-// holder, so exactly one of any number of competing processes becomes the next holder.
+// A claim is a directory lock that works even between processes that cannot see each other, such as
+// two containers that share a volume. It is a symlink to the holder's liveness marker, a file that
+// shows whether the holder is still running.
+//
+// To remove a dead holder's claim, a process must first take a second claim, named after that
+// holder. So however many processes compete, exactly one becomes the next holder.
 import { readFileSync, readlinkSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { systemErrorCode } from '@corral/kit';
@@ -29,10 +31,11 @@ export type ClaimOptions = {
   readonly onLost?: ((error: DiskError) => void) | undefined;
 };
 
+/** An exclusive lock on a directory, held by this process. */
 export type Claim = {
   /**
-   * Throws if the claim was lost. The claim file is only checked if liveness relies on heartbeats,
-   * since otherwise the claim cannot be lost.
+   * Throws if another process has taken over the lock. That is only possible, and only checked, if
+   * this process proves its liveness with heartbeats.
    */
   confirm(): void;
   release(): void;
@@ -55,9 +58,9 @@ export async function claimDirectory(prefix: string, options: ClaimOptions): Pro
 }
 
 /**
- * A process whose liveness relies on heartbeats is considered dead if it pauses for too long, and
- * detects that here. It cannot use its clock to notice the pause, because the clock stops too when
- * the machine is suspended. So `confirm` checks the claim on every call.
+ * Returns a `Claim` that detects when another process takes it over. That can happen if this
+ * process pauses and misses its heartbeats. The local clock cannot reveal such a pause, because it
+ * also stops while the machine is suspended. So `confirm` rereads the claim on every call.
  */
 function monitorClaim(claimPath: string, marker: LivenessMarker, options: ClaimOptions): Claim {
   const { dir, clock, onLost } = options;
@@ -132,8 +135,8 @@ async function acquire(
 }
 
 /**
- * Returns false if the claim already exists. A symlink is used because it is created atomically
- * with its content and needs no data blocks.
+ * Creates the claim, or returns false if it already exists. The claim is a symlink because a
+ * symlink is created atomically with its content and needs no data blocks.
  */
 function tryCreateClaim(claimPath: string, markerName: string): boolean {
   try {

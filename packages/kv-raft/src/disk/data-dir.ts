@@ -61,8 +61,8 @@ export const spacePollIntervalMs = 1_000;
 const retentionLimits = { entriesMax: catchUpEntries, bytesMax: catchUpBytesMax };
 
 /**
- * Older versions that cannot read this log format list the files that they do not recognize before
- * they reject the directory. This file's name tells the user which version to run.
+ * The name of an empty file that tells the user which Corral version can read this log. An older
+ * version shows the name, because it logs unrecognized files before it rejects the directory.
  */
 const versionMarkerName = `needs-corral-${firstVersionWithV3}`;
 
@@ -195,8 +195,8 @@ async function writeVersionMarker(fs: DiskFs, dataDir: string): Promise<void> {
 }
 
 /**
- * A separate WAL directory (--wal-dir) may contain leftovers from an interrupted creation of this
- * same member, which are removed. Any other log is left intact and rejected with E_WAL_FOREIGN.
+ * Rejects with E_WAL_FOREIGN if the separate WAL directory (--wal-dir) already contains a log. The
+ * exception is an unused log left by an interrupted creation of this same member, which is removed.
  */
 async function rejectForeignLog(fs: DiskFs, walDir: string, member: NewMember): Promise<void> {
   const segments = (await fs.list(walDir)).filter((name) => parseSegmentName(name) !== undefined);
@@ -260,12 +260,12 @@ async function openFiles(
   const { replay, snapshot, entries } = await readFiles(fs, { walDir, snapDir }, logger);
   const { identity, tail, hardState, markers, segments } = replay;
   const snapshotIndex = snapshot?.meta.index ?? 0;
-  // The previous process may have been killed before it synced these directories, and a file
-  // without a durable directory entry can be lost.
+  // Sync the directories, in case the previous process was killed before it did. A file can be lost
+  // until its directory entry is durable.
   const dirsToSync = [walDir, dirname(walDir), memberDir, dataDir, dirname(dataDir)];
   for (const dir of new Set(dirsToSync)) await fs.syncDirectory(dir);
-  // Open the segment last. A startup that runs out of space is retried, and would open it a second
-  // time.
+  // Open the segment only after the other disk operations. If one of them runs out of space,
+  // startup is retried, and the segment would be opened twice.
   const lastSegment = await openLastSegment(fs, walDir, replay);
   let storage: FileStorage | undefined = undefined;
   const wal = new Wal({
@@ -324,23 +324,25 @@ async function readFiles(
   await removeTempFiles(fs, snapDir);
   let snapshot = await loadNewestSnapshot(fs, snapDir, replay, logger);
   if ((snapshot?.meta.index ?? 0) < newestIndex) {
-    // The newest snapshot is unusable, and an older one needs more of the log.
+    // The newest snapshot is unusable. Replay the entire log, because an older snapshot needs
+    // earlier entries.
     replay = await replayLog(fs, walDir);
     snapshot = await loadNewestSnapshot(fs, snapDir, replay, logger);
   }
   if (snapshot === undefined && replay.entries.baseIndex > 0)
     throw snapshotMissingError(walDir, snapDir, replay);
-  // The segments hold more entries than the member needs. Keep only those that it would have
-  // retained in memory.
+  // The log files hold more old entries than needed. Keep only as many as a running member keeps in
+  // memory for lagging followers.
   const entries = replay.entries.after(snapshot?.meta.index ?? 0, retentionLimits);
   return { replay, snapshot, entries };
 }
 
 /**
- * Opens the last segment and makes its last record durable before anything relies on it. The
- * previous process may have died between the write and the sync, or because the sync failed. After
- * a failed sync, the page cache has bytes that the disk lacks and a second sync succeeds without
- * writing them, so the record must be written again.
+ * Opens the last segment and makes its last record durable, in case the previous process died
+ * before it synced the record.
+ *
+ * The record is rewritten, not just synced. After a failed sync, the page cache holds bytes that
+ * are not on disk, and a second sync succeeds without writing them.
  */
 async function openLastSegment(
   fs: DiskFs,
@@ -380,7 +382,10 @@ function snapshotMissingError(walDir: string, snapDir: string, replay: Replay): 
   );
 }
 
-/** Backs up the segment, then zeroes its torn tail. A crash in the middle of a write is not corruption. */
+/**
+ * Copies the segment to a `.broken` file, then zeroes the partially written record at its end. Such
+ * a torn tail is the normal result of a crash, not corruption.
+ */
 async function clearTornTail(
   fs: DiskFs,
   torn: NonNullable<Replay['torn']>,
@@ -409,7 +414,10 @@ async function newestSnapshotIndex(fs: DiskFs, dir: string): Promise<number> {
   return Math.max(0, ...indexes);
 }
 
-/** Loads the newest snapshot that is recorded in the WAL, is intact, and is followed by the log without a gap. */
+/**
+ * Loads the newest usable snapshot. It must be recorded in the WAL and intact, and the log must
+ * continue from it without a gap.
+ */
 export async function loadNewestSnapshot(
   fs: ReaderFs,
   dir: string,

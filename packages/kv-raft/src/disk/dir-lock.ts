@@ -1,8 +1,9 @@
-// Ensures that only one process uses a data directory, among processes that can see each other.
-// claim.ts covers the other cases, but older versions only know this lock. The lock is a file with
-// the holder's PID, its start time and the machine's boot ID, created atomically with link(2). A
-// dead holder's lock is taken over under the guard of a second link, so that two processes cannot
-// both win.
+// A PID-based lock on a data directory. It only works between processes that can see each other.
+// claim.ts covers the other cases, but older Corral versions check only this lock.
+//
+// The lock file holds the holder's PID, its start time and the machine's boot ID, and is created
+// atomically with link(2). Taking over a dead holder's lock requires a second link, so that two
+// processes cannot both succeed.
 import { constants, copyFileSync, linkSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemErrorCode } from '@corral/kit';
@@ -43,7 +44,7 @@ export function lockDirectory(dir: string, pid: number): { release(): void } {
   } catch (error) {
     if (!isOutOfSpace(error)) throw error;
     // A member must be able to start on a full disk. It then runs without a lock file, but still
-    // respects a live holder.
+    // fails if a live process holds the lock.
     throwIfHeld(dir, path);
     return lockHandle(path, self);
   } finally {
@@ -60,7 +61,7 @@ function lockHandle(path: string, self: Holder): { release(): void } {
   };
 }
 
-/** Returns false if `to` already exists. */
+/** Links `from` to `to`. Returns false if `to` already exists. */
 function tryLink(from: string, to: string): boolean {
   try {
     linkOrCopy(from, to);
@@ -106,7 +107,10 @@ function isAlive(holder: Holder): boolean {
   return startTime !== undefined && startTime === holder.startTime;
 }
 
-/** Returns field 22 of /proc/PID/stat, or undefined if the process does not exist or is a zombie. */
+/**
+ * Returns the process's start time (field 22 of /proc/PID/stat), or undefined if it does not exist
+ * or is a zombie.
+ */
 function readStartTime(pid: number): string | undefined {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');

@@ -7,7 +7,7 @@ import type { FileHandle } from 'node:fs/promises';
 export interface DiskFile {
   writeAt(bytes: Uint8Array, position: number): Promise<void>;
   readAt(length: number, position: number): Promise<Buffer>;
-  /** fdatasync(2). */
+  /** Flushes the file's data to disk with fdatasync(2). */
   sync(): Promise<void>;
   size(): Promise<number>;
   close(): Promise<void>;
@@ -32,7 +32,7 @@ export interface ReaderFs {
   /** Reads a byte range of a file synchronously. */
   readNow(path: string, length: number, position: number): Buffer;
   list(path: string): Promise<string[]>;
-  /** Readers use this to move a corrupt file aside. */
+  /** Renames a file. Readers use this to move a corrupt file aside. */
   rename(from: string, to: string): Promise<void>;
 }
 
@@ -48,8 +48,9 @@ export interface DiskFs extends ReaderFs {
 }
 
 /**
- * With O_DSYNC, a save is one thread pool task instead of two (write and sync). Each task costs two
- * wakeups, which is a large share of a small save on a fast disk.
+ * The open(2) flags for each mode. `durable` uses O_DSYNC, so that a save needs one thread pool
+ * task instead of two (write and sync). Each task costs two thread wakeups, which is significant
+ * for a small save on a fast disk.
  */
 const openFlags = {
   create: 'wx+',
@@ -78,7 +79,8 @@ export const realDiskFs: DiskFs = {
     try {
       const { size } = await handle.stat();
       const end = await findZeroTail(handle, size);
-      // The OS only allocates memory for the trailing zeros if they are accessed.
+      // A full-size buffer is cheap: the OS allocates no memory for the trailing zeros unless they
+      // are accessed.
       const bytes = Buffer.alloc(size);
       let offset = 0;
       // Read the file in one call if possible. Node's `readFile` makes a thread pool round trip
@@ -122,7 +124,10 @@ export const realDiskFs: DiskFs = {
     ),
 };
 
-/** The caller guarantees that `bytes` contains only zeros after `end`. */
+/**
+ * Wraps `bytes` as a FileContent. `end` speeds up the search for trailing zeros: all bytes after it
+ * must be zero.
+ */
 export function toFileContent(bytes: Buffer, end = bytes.length): FileContent {
   return { bytes, used: lengthWithoutTrailingZeros(bytes.subarray(0, end)) };
 }

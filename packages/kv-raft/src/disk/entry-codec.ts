@@ -23,11 +23,15 @@ type CachedBlock = {
   readonly last: Entry | undefined;
   readonly block: Buffer;
 };
-/** Blocks whose entries are views into the block, keyed by their first entry. */
+/**
+ * Caches the blocks received from peers or read from disk, keyed by their first entry. They cost no
+ * extra memory, because the entries' data are views into them.
+ */
 const receivedBlocks = new WeakMap<Entry, CachedBlock>();
 /**
- * A locally encoded block duplicates the data of its entries, so only the two newest generations
- * are cached for the disk and the peers to reuse.
+ * Caches locally encoded blocks, so that the WAL and all peers share one encoding. These blocks
+ * duplicate their entries' data, so the cache is bounded: when it fills up, it replaces
+ * `previousEncodedBlocks` and starts empty.
  */
 let encodedBlocks = new WeakMap<Entry, CachedBlock>();
 let previousEncodedBlocks = encodedBlocks;

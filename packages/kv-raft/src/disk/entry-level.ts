@@ -3,9 +3,9 @@ import type { Entry, SnapshotMeta } from '@corral/raft';
 import { isV3Command } from './request-codec.js';
 
 /**
- * The kinds of log entries that a member understands. Each level includes the previous one: v2
- * commands, then v3 commands, then changes that add learners. These numbers are part of the disk
- * and peer protocol formats.
+ * Format levels, which say what kinds of log entries a member can read. Each level adds to the
+ * previous one: v2 commands, then v3 commands, then learners. The numbers are stored on disk and
+ * sent to peers.
  */
 export const entryLevel = { v2: 1, v3: 2, learners: 3 } as const;
 
@@ -29,7 +29,7 @@ export function requiredLevelForEntries(entries: readonly Entry[]): number {
   return level;
 }
 
-/** `hasV3` is true if the snapshot's state has a v3 section. */
+/** Returns the format level needed to read a snapshot. `hasV3` is true if it contains v3 data. */
 export function requiredLevelForSnapshot({ learners }: SnapshotMeta, hasV3: boolean): number {
   if (learners !== undefined) return entryLevel.learners;
   return hasV3 ? entryLevel.v3 : entryLevel.v2;

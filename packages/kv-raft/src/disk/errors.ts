@@ -1,5 +1,5 @@
-// Data directory errors. Corruption and misuse (`DiskError`) are detected at startup. A failing
-// disk (`StorageFailure`) terminates the process immediately.
+// Data directory errors. `DiskError` reports corruption or misuse, and is thrown at startup.
+// `StorageFailure` reports a failing disk, and terminates the process immediately.
 import { CodedError, errorMessage, systemErrorCode } from '@corral/kit';
 
 export type DiskErrorCode =
@@ -64,8 +64,9 @@ export function isLinkUnsupported(error: unknown): boolean {
 }
 
 /**
- * A write or sync failed, so the state on disk is unknown (a second sync may report success for
- * lost data). Nothing is retried. The process exits and recovers from disk at its next start.
+ * A write or sync failed, so the state on disk is unknown. Retrying is unsafe, because a second
+ * sync may report success for lost data. The process exits instead, and recovers from disk at its
+ * next start.
  */
 export class StorageFailure extends CodedError<'E_STORAGE_FAILED'> {}
 

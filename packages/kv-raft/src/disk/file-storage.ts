@@ -31,8 +31,9 @@ export type FileStorageOptions = {
   readonly identity: Identity;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** The number of files to keep. 0 keeps all of them. */
+  /** The number of snapshot files to keep (0 = all). */
   readonly maxSnapshots: number;
+  /** The number of WAL segments to keep (0 = all). */
   readonly maxWals: number;
   /** The committed snapshots, as recorded in the WAL. */
   readonly markers: readonly SnapshotMarker[];
@@ -50,7 +51,7 @@ export class FileStorage implements Storage {
   readonly #timer: Timer;
   readonly #spaceListeners: ((state: 'full' | 'ok') => void)[] = [];
   readonly #failureListeners: ((error: unknown) => void)[] = [];
-  /** File names of the committed snapshots. Only these can serve as a fallback. */
+  /** File names of the snapshots that the WAL records as committed. Recovery can only use these. */
   readonly #committedSnapshots: Set<string>;
   /** The format level needed to read each snapshot that this process wrote, by file name. */
   readonly #snapshotLevels = new Map<string, number>();
@@ -141,7 +142,7 @@ export class FileStorage implements Storage {
     if (state === 'ok') this.#fillReserve();
   }
 
-  /** Fills the reserve in the background, so the member can serve before the reserve exists. */
+  /** Creates the reserve file in the background, so that it does not delay serving requests. */
   #fillReserve(): void {
     this.#reserveFill = this.#options.reserve.fill();
   }
@@ -159,9 +160,8 @@ export class FileStorage implements Storage {
   }
 
   /**
-   * Removes obsolete snapshots, and the segments whose entries are covered by the fallback
-   * snapshot. Snapshot files without a WAL marker (received but never installed) do not count as
-   * fallbacks.
+   * Removes obsolete snapshots, and the WAL segments covered by the second-newest committed
+   * snapshot, which is the fallback. Snapshots that were received but never installed do not count.
    */
   async #purge(): Promise<void> {
     const { fs, snapDir, maxSnapshots, maxWals, wal, logger } = this.#options;

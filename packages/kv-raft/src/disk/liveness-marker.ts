@@ -1,7 +1,7 @@
-// Liveness markers let a process prove that it is alive to other processes that share a directory
-// but cannot see it. The marker is a Unix socket, which the kernel answers as long as the process
-// exists, even if it is stopped or in another container. If a socket cannot be created, or other
-// kernels share the file system, the process periodically touches a heartbeat file instead.
+// A liveness marker is a file that shows whether its process is alive, even to processes in other
+// containers. Normally it is a Unix socket, which accepts connections as long as the process
+// exists, even while it is stopped. If a socket cannot be created, or other machines share the file
+// system, the process periodically touches a heartbeat file instead.
 import { randomBytes } from 'node:crypto';
 import {
   chmodSync,
@@ -23,10 +23,7 @@ import type { Clock, Logger } from '@corral/kit';
 /** Indicates that a process is alive, until `close` is called or the process exits. */
 export type LivenessMarker = {
   readonly name: string;
-  /**
-   * Whether the marker relies on heartbeats, in which case a process that pauses for too long is
-   * considered dead.
-   */
+  /** Whether the process must keep touching the marker. If so, a long pause makes it look dead. */
   readonly usesHeartbeat: boolean;
   close(): void;
 };
@@ -145,7 +142,7 @@ function openSocketAddress(dir: string, name: string): SocketAddress {
   return { path: `/proc/self/fd/${fd}/${name}`, close: () => closeSync(fd) };
 }
 
-/** Resolves to undefined if the socket cannot be created. */
+/** Listens on the Unix socket `name` in `dir`. Resolves to undefined if the socket cannot be created. */
 async function listen(dir: string, name: string): Promise<{ close(): void } | undefined> {
   const address = openSocketAddress(dir, name);
   const server = createServer((socket) => socket.destroy());
@@ -154,7 +151,8 @@ async function listen(dir: string, name: string): Promise<{ close(): void } | un
     return undefined;
   }
   chmodSync(address.path, 0o600);
-  // Accept errors are harmless, because the kernel has already completed the prober's connection.
+  // Ignore accept errors. A process that probes this socket only needs to connect, and the kernel
+  // has already let it.
   server.on('error', () => undefined).unref();
   return {
     close() {

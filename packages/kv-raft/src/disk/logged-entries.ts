@@ -44,11 +44,15 @@ export class LoggedEntries {
       this.#runs.pop();
     }
     this.#runs.push({ firstIndex, count, block });
-    // A conflicting append may reach below the oldest remaining segment. A snapshot covers that range.
+    // A block that overwrites conflicting entries may end before `baseIndex`. A snapshot covers
+    // those entries, so `lastIndex` never drops below it.
     this.#lastIndex = Math.max(this.#baseIndex, firstIndex + count - 1);
   }
 
-  /** Returns all entries after `index`, preceded by as many earlier entries as fit within both limits. */
+  /**
+   * Returns all entries after `index`. They are preceded by as many earlier entries as `entriesMax`
+   * and `bytesMax` allow.
+   */
   after(index: number, { entriesMax, bytesMax } = { entriesMax: 0, bytesMax: 0 }): Entry[] {
     const firstWanted = Math.max(index - entriesMax, this.#baseIndex) + 1;
     const neededRuns: Run[] = [];
@@ -70,8 +74,8 @@ export class LoggedEntries {
 }
 
 /**
- * A Buffer view keeps its entire segment in memory. The returned function copies a block out of its
- * segment if `blocks` use less than half of that segment.
+ * Returns a function that copies a block out of its segment's buffer if `blocks` use less than half
+ * of that buffer. Otherwise a few small blocks would keep an entire segment in memory.
  */
 function createBlockDetacher(blocks: readonly Buffer[]): (block: Buffer) => Buffer {
   const usedBytes = new Map<ArrayBufferLike, number>();

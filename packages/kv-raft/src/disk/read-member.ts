@@ -10,7 +10,7 @@ import { DiskError } from './errors.js';
 import { replayLog } from './replay.js';
 import type { RecoveredState } from './storage.js';
 
-/** A running member may delete a file or be in the middle of a write, so failed reads are retried. */
+/** A failed read is retried, because a running member may have deleted a file or been in the middle of a write. */
 const attemptsMax = 3;
 
 /** Returns the hard state, snapshot and log entries of a possibly running member. Rejects with DiskError. */
@@ -52,7 +52,8 @@ export async function readMember(
 
 /** Wraps `fs` so that the repairs made during a normal startup have no effect. */
 function createReadOnlyFs(fs: DiskFs): ReaderFs {
-  // Keep the snapshot in memory, because the member may delete the file after it has been verified.
+  // The contents of the last opened snapshot file. They stay in memory because the running member
+  // may delete the file after it has been verified.
   let lastOpened: Buffer = Buffer.alloc(0);
   return {
     async open(path) {

@@ -1,7 +1,8 @@
-// Replays the WAL. A bad record is either a tail torn by a crash, which is harmless because it was
-// never acknowledged, or corruption, which may have lost acknowledged entries. Each write starts
-// only after the previous one is synced, so a valid record after a bad one proves that the bad one
-// was acknowledged.
+// Replays the WAL, and distinguishes two causes of an invalid record. A write torn by a crash is
+// harmless, because it was never acknowledged. Corruption may have lost acknowledged entries.
+//
+// Each write starts only after the previous one is synced. So a valid record after an invalid one
+// proves that the invalid one was acknowledged, and is corrupt.
 import { join } from 'node:path';
 import { errorMessage } from '@corral/kit';
 import type { HardState } from '@corral/raft';
@@ -65,17 +66,17 @@ type SegmentEnd = {
 };
 
 /**
- * How many segments are read even though a snapshot covers them. This is about as much as a member
- * keeps in memory.
+ * How many segments to read even though a snapshot covers them. Lagging followers may need their
+ * entries, and a running member keeps about this much in memory.
  */
 const coveredSegmentsMax = 4;
 /** The size of a record's leading length and type fields. */
 const recordPrefixBytes = 5;
 
 /**
- * Replays the log without modifying any files. Throws DiskError. A snapshot covers the entries up
- * to `coveredIndex`, so earlier segments are skipped, except for the last few, which followers may
- * need.
+ * Replays the log without modifying any files. `coveredIndex` is the last index that a snapshot
+ * covers. Segments that end before it are skipped, except for the last few, which followers may
+ * need. Throws DiskError.
  */
 export async function replayLog(fs: ReaderFs, walDir: string, coveredIndex = 0): Promise<Replay> {
   const allSegments = await listSegments(fs, walDir);
@@ -104,8 +105,9 @@ export async function replayLog(fs: ReaderFs, walDir: string, coveredIndex = 0):
       throw corruptionError(path, 0, state, `its original name was ${name}`);
     checkSameIdentity(path, header.identity, state.identity);
     if (header.previousCrc !== state.crc) {
-      // A torn tail is zeroed at startup, but can reappear if that sync failed. So trailing bytes
-      // only count as corruption if the next segment does not continue from the last valid record.
+      // The checksum chain is broken, so report any garbage at the end of the previous segment as
+      // the cause. With an intact chain, such garbage is harmless: it is a torn tail whose zeroing
+      // was lost in a failed sync.
       if (previousFile.used > end.offset) throw corruptRecordError(end, state);
       throw corruptionError(path, 0, state, 'it does not continue the previous segment');
     }
@@ -167,8 +169,8 @@ function readSegment(path: string, bytes: Buffer, state: ReplayState): SegmentEn
     lastRecordOffset = offset;
     offset += record.length;
   }
-  // A segment is only renamed into place once its first record is durable, so a crash cannot cause
-  // this.
+  // Every segment has a first record, even after a crash, because it only gets its final name once
+  // that record is durable.
   if (lastRecordOffset === 0)
     throw corruptionError(path, offset, state, 'its first record is missing');
   return { path, offset, lastRecordOffset, segmentBytes };
@@ -185,8 +187,8 @@ function findTornTail(
 ): Replay['torn'] {
   const { path, offset, segmentBytes } = end;
   const isClean = used <= offset;
-  // The size was durable before the segment was renamed into place. If a shorter file does not end
-  // in zeros, records may be missing.
+  // A crash cannot shorten a segment, because its size is durable before it gets its final name. A
+  // shorter file may have lost records, unless it still ends in zeros.
   if (bytes.length < segmentBytes && (!isClean || bytes.length < offset + recordPrefixBytes)) {
     throw corruptionError(
       path,
@@ -240,8 +242,8 @@ function applyRecord(record: WalRecord, state: ReplayState): number {
 }
 
 /**
- * Searches from `start` for a complete record with a higher sequence number, which a torn write
- * cannot have left. Returns its offset.
+ * Returns the offset of the first valid record from `start` on whose sequence number is above
+ * `sequence`. Such a record proves corruption, because a torn write cannot leave one.
  */
 function findLaterRecord(bytes: Buffer, start: number, sequence: number): number | undefined {
   for (let offset = start; offset + recordHeaderBytes < bytes.length; offset += 1) {

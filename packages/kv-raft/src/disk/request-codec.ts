@@ -14,11 +14,14 @@ import { CodedError } from '@corral/kit';
 import type { Command } from '@corral/store';
 import { readUint64, writeUint64 } from './entry-codec.js';
 
-/** Identifies a request. A session is one run of one member, and `sequence` numbers its requests. */
+/**
+ * Identifies a request. `session` identifies the member process that proposed it, and changes on
+ * restart. `sequence` numbers the requests of that session.
+ */
 export type RequestId = {
   readonly session: number;
   readonly sequence: number;
-  /** Low-water mark: all of this session's requests with a lower sequence number have been answered. */
+  /** The low-water mark. Every request of this session with a lower sequence number has received its response. */
   readonly low: number;
 };
 
@@ -114,7 +117,10 @@ export function isValidRequest(data: Uint8Array): boolean {
   }
 }
 
-/** Returns the path of a `set` command if it is under `dir`, and otherwise undefined. Decodes nothing else. */
+/**
+ * Returns the key path if `data` is a `set` command for a key under `dir`, and otherwise undefined.
+ * Does not decode the rest of the command.
+ */
 export function readSetPathUnder(data: Uint8Array, dir: string): string | undefined {
   const start = headerBytes + 21;
   if (data[0] !== setKind) return undefined;

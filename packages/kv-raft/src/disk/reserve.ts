@@ -4,7 +4,10 @@ import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import type { DiskFs } from './disk-fs.js';
 
-/** The largest block that a file system compresses as a unit (128 KiB on Btrfs and ZFS). */
+/**
+ * The size of the random pattern that fills the file. File systems compress each block separately,
+ * and blocks are at most this large (Btrfs and ZFS).
+ */
 const patternBytes = 128 * 1024;
 
 export class Reserve {

@@ -16,7 +16,7 @@ const segmentMagic = 0x43524c57;
 const etcdWalPrefix = Buffer.from([0x08, 0x04, 0x10, 0x00]);
 
 export type SegmentHeader = {
-  /** The highest `entryLevel` of anything that the log holds or has held. */
+  /** The format level (see `entryLevel`) needed to read this log. It never decreases. */
   readonly format: number;
   readonly identity: Identity;
   readonly number: number;
@@ -95,7 +95,10 @@ function corruptionError(path: string, reason: string): DiskError {
   );
 }
 
-/** The file may be valid for another program, so this error does not advise deleting it. */
+/**
+ * Creates the error for a file that is not a Corral segment. It may be another program's valid
+ * data, so the message does not advise deleting it.
+ */
 function foreignFileError(path: string, bytes: Buffer): DiskError {
   const origin =
     bytes.indexOf(etcdWalPrefix) === 8
@@ -111,10 +114,9 @@ function foreignFileError(path: string, bytes: Buffer): DiskError {
 }
 
 /**
- * Preallocates the next segment, and reports whether there is space for it. Only one preparation
- * runs at a time, because a second would delete the file that the first is about to return. The
- * first preparation must be started explicitly, because a starting cluster needs its disks for the
- * election.
+ * Preallocates the next WAL segment in the background, and reports whether there is space for it.
+ * Only one preparation runs at a time, because they all use the same temporary file. Nothing is
+ * prepared on construction, because a starting cluster needs its disk bandwidth for the election.
  */
 export class SegmentPipeline {
   readonly #fs: DiskFs;
@@ -148,9 +150,9 @@ export class SegmentPipeline {
   static temporaryName = 'next.tmp';
 
   /**
-   * Returns the prepared file, opened for durable writes. A file that is already prepared has the
-   * full segment size. Otherwise, tries to prepare one of size `bytes`, and resolves to undefined
-   * if there is no space. Rejects on a disk failure.
+   * Returns the preallocated segment file, opened for durable writes. If none is ready, tries to
+   * create one of size `bytes` instead of the full segment size. Resolves to undefined if there is
+   * no space, and rejects on a disk failure.
    */
   async take(bytes = this.#segmentBytes): Promise<DiskFile | undefined> {
     this.#isTaken = true;

@@ -1,14 +1,14 @@
-// Handles a full disk for the WAL: releases the reserve, reports that client writes must be
-// rejected, and waits for space. A copy-on-write file system needs space even to overwrite data, so
-// any write can hit a full disk.
+// Handles WAL writes that hit a full disk: deletes the reserve file, reports that client writes
+// must be rejected, and waits for space. Any write can hit a full disk, because a copy-on-write
+// file system needs space even to overwrite data.
 import type { Clock } from '@corral/kit';
 import { NoSpaceError, isOutOfSpace } from './errors.js';
 import type { Reserve } from './reserve.js';
 
 export type FullDiskPolicy =
-  /** Wait for space. A caller is waiting for this write, and its data is stored nowhere else. */
+  /** Retry until there is space. Used for writes that a caller needs, and whose data is stored nowhere else. */
   | 'wait'
-  /** Fail with NoSpaceError. The write is optional. */
+  /** Fail with NoSpaceError. Used for optional writes. */
   | 'fail';
 
 const retryIntervalMs = 250;
@@ -35,9 +35,9 @@ export class SpaceManager {
   }
 
   /**
-   * Runs `write`, retrying it when the disk is full. Each retry starts from scratch and trusts
-   * nothing from the failed attempt. Rejects with any other error, or with NoSpaceError if `policy`
-   * does not allow waiting or `close` was called.
+   * Runs `write`, and retries it while the disk is full. `write` must redo all of its work each
+   * time. Rejects with NoSpaceError if the disk stays full and `policy` is `fail` or `close` was
+   * called. Other errors are not retried.
    */
   async run<T>(policy: FullDiskPolicy, write: () => Promise<T>): Promise<T> {
     this.#pendingWrites += 1;
@@ -46,8 +46,8 @@ export class SpaceManager {
         try {
           this.#options.confirmHeld?.();
           const result = await write();
-          // If another process took over the directory in the meantime, it may have read the log
-          // before this write.
+          // Check the lock again. A process that took it over during the write may have read the
+          // log too early to see this write.
           this.#options.confirmHeld?.();
           return result;
         } catch (error) {
@@ -72,7 +72,7 @@ export class SpaceManager {
     this.#report();
   }
 
-  /** Tries to refill the reserve. The disk stops counting as full once that succeeds. */
+  /** Tries to refill the reserve after a write ran out of space. The disk counts as full until that succeeds. */
   async checkSpace(): Promise<void> {
     if (!this.#reserveDepleted || this.#pendingWrites > 0 || !(await this.#options.reserve.fill()))
       return;

@@ -1,9 +1,10 @@
-// Serializes the replicated state as a sequence of chunks, whose boundaries are preserved on disk
-// and in transit to a follower:
+// Serializes the replicated state as a sequence of chunks, with one section per state machine.
+// Chunk boundaries are preserved on disk and when sent to a follower.
 //
 //   header · v2 machine chunks · (empty chunk · tag · that machine's chunks)...
 //
-// The header is JSON. Without extra sections its format is 1, which every release can read.
+// The header is JSON. A snapshot with only the v2 section has format 1, which every release can
+// read.
 import { CodedError } from '@corral/kit';
 import type { SnapshotInProgress } from '@corral/store';
 
@@ -13,8 +14,8 @@ export class SnapshotContentError extends CodedError<'E_SNAPSHOT_CONTENT'> {}
 export type MachineTag = 'v2' | 'v3';
 
 /**
- * For each session: its ID, its low-water mark, the index of its last command, and the applied
- * sequence numbers at or above the mark.
+ * The state used to detect duplicate requests. Each tuple holds a session's ID, its low-water mark,
+ * the index of its last command, and its applied sequence numbers at or above the mark.
  */
 export type SessionsData = readonly (readonly [number, number, number, readonly number[]])[];
 
@@ -60,7 +61,10 @@ export function startStateSnapshot(
   };
 }
 
-/** Whether the snapshot that starts with this chunk has sections that versions without the v3 API cannot read. */
+/**
+ * Whether a snapshot has sections other than v2, based on its first chunk. Versions without the v3
+ * API cannot read such a snapshot.
+ */
 export function hasExtraSections(firstChunk: Uint8Array): boolean {
   const prefix = `{"format":${formats.sections},`;
   return Buffer.from(firstChunk.subarray(0, prefix.length)).toString('latin1') === prefix;

@@ -1,4 +1,4 @@
-// The storage interface between the Raft host and the disk. `FileStorage` is the real
+// The interface through which a member persists its Raft state. `FileStorage` is the real
 // implementation, and tests and the simulator use an in-memory one. Asynchronous operations
 // complete in call order.
 import type { Counter, DurationHistogram } from '@corral/kit';

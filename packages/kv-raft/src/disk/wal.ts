@@ -26,17 +26,21 @@ export type WalOptions = {
   readonly beforeFormatUpgrade: () => Promise<void>;
   readonly clock: Clock;
   readonly segmentBytes: number;
-  /** The last segment, opened for durable writes, and its size. */
+  /** The last segment, opened for durable writes. */
   readonly file: DiskFile;
+  /** The size of `file`. */
   readonly fileBytes: number;
   readonly segments: readonly SegmentInfo[];
   readonly tail: { readonly offset: number; readonly sequence: number; readonly crc: number };
   readonly lastIndex: number;
-  /** The latest hard state in the log. Each new segment repeats it, along with the latest `markers`. */
+  /**
+   * The latest hard state in the log. It is repeated at the start of each new segment, as are the
+   * latest `markers`.
+   */
   readonly hardState: HardState | undefined;
   readonly markers: readonly SnapshotMarker[];
   readonly reserve: Reserve;
-  /** The space that releasing the reserve frees, which limits the size of an emergency segment on a full disk. */
+  /** The size of the reserve file. On a full disk, an emergency segment can be at most this large. */
   readonly reserveBytes: number;
   readonly onSpace: (state: 'full' | 'ok') => void;
   /** Called when the WAL fails permanently, even if no save is in progress. */
@@ -114,14 +118,17 @@ export class Wal {
   /** Appends a marker that commits a snapshot. */
   markSnapshot(marker: SnapshotMarker): Promise<void> {
     return this.#enqueue('fail', async () => {
-      // The marker is optional. Without it, the snapshot is ignored and the log keeps the entries
-      // that it covers.
+      // On a full disk, fail instead of waiting. Without its marker, the snapshot is just ignored,
+      // and the log keeps the entries that it covers.
       await this.#write('fail', recordType.snapshotMarker, encodeMarker(marker));
       this.#rememberMarker(marker);
     });
   }
 
-  /** Checks for space for the next segment and for the reserve, unless they already exist. */
+  /**
+   * Tries to preallocate the next segment and refill the reserve, if needed, and so updates the
+   * disk-full state.
+   */
   async checkSpace(): Promise<void> {
     await this.#pipeline.checkSpace();
     await this.#space.checkSpace();
@@ -276,7 +283,10 @@ export class Wal {
     this.#pipeline.prepareNext();
   }
 
-  /** Takes the prepared segment. On a full disk, falls back to a smaller one that fits in the reserve's space. */
+  /**
+   * Returns the preallocated segment. On a full disk, tries ever smaller sizes, starting with the
+   * size of the reserve.
+   */
   async #takeSegment(): Promise<DiskFile> {
     const { segmentBytes, reserveBytes } = this.#options;
     let file = await this.#pipeline.take();

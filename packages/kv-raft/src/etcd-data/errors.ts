@@ -13,15 +13,15 @@ export type EtcdDataErrorCode =
   /** The data was written by an unsupported etcd version. */
   | 'E_ETCD_VERSION'
   /**
-   * The data is a backup or comes from a multi-member cluster, so the user must explicitly ask for
-   * a single-member cluster.
+   * The data is a backup, or comes from a cluster with several members. It is only imported if the
+   * user explicitly requests a single-member cluster.
    */
   | 'E_ETCD_MEMBERS'
   /** The real etcd is still running. */
   | 'E_ETCD_RUNNING'
   /** The real etcd wrote more data after the import. */
   | 'E_ETCD_CHANGED'
-  /** There is no suitable location for the new directory. */
+  /** There is no suitable location for the imported data directory. */
   | 'E_ETCD_PLACE';
 
 export class EtcdDataError extends CodedError<EtcdDataErrorCode> {}

@@ -16,15 +16,18 @@ export type EtcdFiles = {
   /** Path of the v3 snapshot, or undefined if there is no v3 data. */
   readonly snapshot: string | undefined;
   /**
-   * The v2 key file, or undefined if there are no v2 keys. `hidden` lists the hidden keys, which
-   * must be named explicitly for the import.
+   * The file with the v2 keys, or undefined if there are none. `hidden` lists the hidden keys
+   * (those starting with `_`), which `etcdctl import` only imports if they are named explicitly.
    */
   readonly v2Keys: { readonly path: string; readonly hidden: readonly string[] } | undefined;
   /** Whether there are v2 users. They are not exported. */
   readonly hasV2Users: boolean;
 };
 
-/** `from` is any path that `readInitialData` accepts. `dir` must already exist. */
+/**
+ * Exports the snapshot or data directory at `from` as files that a real etcd can import. Writes
+ * them to `dir`, which must already exist.
+ */
 export async function writeForEtcd(
   from: string,
   dir: string,
@@ -49,8 +52,9 @@ export async function writeForEtcd(
 const defaultMember = { name: 'default', peerUrls: ['http://localhost:2380'] };
 
 /**
- * Writes the data directory of a single-member cluster. The v2 keys are not included, and their
- * top-level paths are returned. `token` must be unique to this cluster.
+ * Exports the data at `from` as the data directory of a single-member etcd cluster. `token` must be
+ * unique to this cluster. v2 keys are not exported, so this returns the top-level paths of those
+ * that were left out.
  */
 export async function writeEtcdDataDir(
   from: string,
@@ -90,7 +94,10 @@ type SavedNode = {
   readonly Children?: Record<string, SavedNode>;
 };
 
-/** The import only copies keys, so each key gets the earliest expiration of itself and its parent directories. */
+/**
+ * Builds the tree that `etcdctl import` reads. That command ignores directory TTLs, so each key
+ * gets the earliest expiration of itself and its parent directories.
+ */
 function buildSavedTree(nodes: readonly PlainNode[]): SavedNode {
   const root = { Children: emptyChildren(), earliestExpiration: Infinity };
   const dirs = new Map([[keysPrefix, root]]);
@@ -110,7 +117,7 @@ function buildSavedTree(nodes: readonly PlainNode[]): SavedNode {
   return { Children: root.Children };
 }
 
-/** Uses a null prototype, because a key may be named `__proto__`. */
+/** Creates an empty map of child nodes. It has no prototype, because a key may be named `__proto__`. */
 function emptyChildren(): Record<string, SavedNode> {
   return Object.create(null) as Record<string, SavedNode>;
 }

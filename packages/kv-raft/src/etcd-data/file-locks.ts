@@ -14,7 +14,7 @@ export type LockInfo = {
   readonly locks: string;
 };
 
-/** Throws if the lock state cannot be determined. */
+/** Whether any process holds a lock on the file. Throws if that cannot be determined. */
 export function isLocked(path: string): boolean {
   const fd = openSync(path, 'r');
   try {
@@ -35,8 +35,9 @@ export function isListedAsLocked({ dev, ino, fdinfo, mounts, locks }: LockInfo):
 }
 
 /**
- * Returns the device of the file's mount, which is what /proc/locks lists. On Btrfs, `stat` reports
- * the subvolume's device instead. Returns undefined if the mount is not visible, as in a chroot.
+ * Returns the major and minor device numbers of the file's mount, or undefined if the mount is not
+ * visible, as in a chroot. /proc/locks uses these numbers. `stat` reports different ones for a
+ * Btrfs subvolume.
  */
 function findMountDevice(fdinfo: string, mounts: string): readonly number[] | undefined {
   const mountId = /^mnt_id:\s*(\d+)$/m.exec(fdinfo)?.[1] ?? '';

@@ -37,8 +37,9 @@ const headerBytes = 512;
 const mebibyte = 1024 * 1024;
 
 /**
- * Returns a path that `readInitialData` accepts. `workDir` is an empty directory that must exist
- * until that read is done. Rejects with EtcdDataError.
+ * Locates the snapshot or data directory at `path`, and returns a path that `readInitialData`
+ * accepts. The result may point into `workDir`, an empty directory that the caller must keep until
+ * the data is read. Rejects with EtcdDataError.
  */
 export async function findData(path: string, workDir: string): Promise<string> {
   try {
@@ -82,7 +83,10 @@ async function decompress(path: string, to: string): Promise<void> {
   });
 }
 
-/** Fails as soon as the stream cannot be a snapshot, because a small gzip file can expand to fill a disk. */
+/**
+ * Passes decompressed chunks through, but throws as soon as they cannot be a snapshot. A small gzip
+ * file could otherwise fill the disk.
+ */
 async function* validateSnapshotStream(
   path: string,
   chunks: AsyncIterable<Buffer>,
@@ -103,7 +107,10 @@ async function* validateSnapshotStream(
   if (declaredMebibytes === undefined) rejectEmptyOrArchive(path, header);
 }
 
-/** Returns the size that a snapshot's header declares, rounded up. Throws if `header` is not a snapshot header. */
+/**
+ * Returns the database size that a snapshot's header declares, rounded up to MiB. Throws if
+ * `header` is not a snapshot header.
+ */
 function readDeclaredMebibytes(path: string, header: Buffer): number {
   rejectEmptyOrArchive(path, header);
   const declared = declaredDatabaseSize(header);
@@ -112,8 +119,8 @@ function readDeclaredMebibytes(path: string, header: Buffer): number {
 }
 
 /**
- * The limit has slack because a database file is larger than its used pages: bbolt grows the file
- * in advance, and the header may be one commit old.
+ * Throws if `size` is far above the size that the header declares. Some excess is normal: bbolt
+ * grows its file in advance, and the header may be one commit old.
  */
 function rejectOversized(path: string, size: number, declaredMebibytes: number): void {
   const limit = (2 * declaredMebibytes + 64) * mebibyte;

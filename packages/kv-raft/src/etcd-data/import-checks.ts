@@ -26,8 +26,8 @@ export function copyElsewhereAdvice({ dataDir, walDir }: MemberDirs): string {
 }
 
 /**
- * Rejects a directory that is a mount point, such as a volume. Its sibling would be on another file
- * system, which may not be persistent.
+ * Throws if the data or WAL directory is a mount point, such as a container volume. The import
+ * writes to a sibling directory, which would be outside the volume and may not be persistent.
  */
 export function rejectMountPoint(dirs: MemberDirs): void {
   for (const path of [dirs.dataDir, dirs.walDir]) {
@@ -43,7 +43,10 @@ export function rejectMountPoint(dirs: MemberDirs): void {
   }
 }
 
-/** If etcd kept running, both servers would accept writes, and etcd's would be missing from the import. */
+/**
+ * Throws if a real etcd is still using the directories. It would keep accepting writes that the
+ * imported copy never sees.
+ */
 export function rejectRunningEtcd(dirs: MemberDirs): void {
   if (!isWalLocked(resolveMemberDirs(dirs).wal)) return;
   throw new EtcdDataError(
@@ -54,7 +57,10 @@ export function rejectRunningEtcd(dirs: MemberDirs): void {
   );
 }
 
-/** Rejects backups and data from a multi-member cluster, where each member would start a separate cluster. */
+/**
+ * Throws unless the data comes from a single-member cluster and is not a backup. Importing each
+ * member of a larger cluster would split it into separate clusters.
+ */
 export function requireSingleMember(dataDir: string, data: EtcdData): void {
   const localMember = findLocalMember(data);
   const otherMembers = data.members
@@ -89,7 +95,10 @@ export type ImportRecord = {
   readonly memberId: string;
   /** The index of the last imported entry. */
   readonly index: number;
-  /** The mtime of the newest WAL file. While it is unchanged, the log does not have to be read again. */
+  /**
+   * The mtime of the newest WAL file at the time of the import. As long as it is unchanged, etcd
+   * has written nothing since.
+   */
   readonly changedAt: number | undefined;
   /** Whether the import included v3 data. */
   readonly hasV3?: boolean;
@@ -156,7 +165,10 @@ async function describeChangesSince(
   }
 }
 
-/** etcd eventually purges the start of its log. The file names then still show whether it advanced past `index`. */
+/**
+ * Whether the names of etcd's WAL and snapshot files show that it advanced past `index`. This works
+ * even after etcd has purged that part of its log.
+ */
 function hasFilesAfter(from: MemberDirs, index: number): boolean {
   const { wal, snap } = resolveMemberDirs(from);
   return (
@@ -173,7 +185,7 @@ function listDirOrEmpty(dir: string): readonly string[] {
   }
 }
 
-/** Returns undefined if there is no log. */
+/** Returns the mtime of the newest WAL file, or undefined if there is no log. */
 function lastWalMtime(walDir: string): number | undefined {
   try {
     const newest = listWalFiles(walDir).at(-1);
@@ -188,7 +200,7 @@ function listWalFiles(walDir: string): readonly string[] {
   return names.sort().map((name) => join(walDir, name));
 }
 
-/** A running etcd holds locks on its WAL files. */
+/** Whether any WAL file is locked, which means that etcd is running. */
 function isWalLocked(walDir: string): boolean {
   try {
     return listWalFiles(walDir).some(isLocked);

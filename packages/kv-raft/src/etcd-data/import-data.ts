@@ -1,5 +1,5 @@
-// Imports data from a real etcd or from Corral for a new cluster. The data is read completely
-// before any part of the cluster is created, summarized, and written as one copy from which all
+// Imports data from a real etcd or from Corral to seed a new cluster. All of the data is read and
+// summarized before the cluster is created. It is then written as a single copy from which all
 // members start.
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -41,6 +41,7 @@ export type ImportSummary = {
 };
 
 export type ImportedData = {
+  /** A summary of the imported data. */
   readonly facts: ImportSummary;
   /** Writes a directory that can be passed to `--initial-data`. */
   readonly writeTo: (dir: string) => Promise<void>;
@@ -140,7 +141,10 @@ function summarizeV3({ store, auth }: V3Machine): NonNullable<ImportSummary['v3'
   };
 }
 
-/** Writes the data under placeholder IDs. Each member of the new cluster gets its own ID later. */
+/**
+ * Writes the data as a member directory for `--initial-data`. It uses placeholder IDs, because each
+ * member of the new cluster gets its own ID later.
+ */
 async function writeSeedDir(
   { index, store, v3 }: InitialData,
   dir: string,

@@ -1,6 +1,6 @@
 // Reads the data that seeds a new cluster, from a snapshot, a member's data directory or a backup.
-// All members must read the same data. The cluster ID is derived from it, which exposes a member
-// that did not.
+// All members must read the same data. The cluster ID is derived from the data, so a member with
+// different data is detected.
 import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseReader } from '@corral/etcd3';
@@ -27,9 +27,9 @@ export type InitialData = {
   readonly index: number;
   /** Keys, users and roles of the v2 API. */
   readonly store: Store;
-  /** The member registry in `store`, which is initially empty. */
+  /** The cluster membership kept in `store`. It starts empty. */
   readonly members: Members;
-  /** Undefined if the v3 API was never used. */
+  /** The v3 state, or undefined if the v3 API was never used. */
   readonly v3: V3Machine | undefined;
   /** The source of the data: for example "etcd 3.5", just "etcd" if the version is unknown, or "Corral". */
   readonly origin: string;
@@ -43,7 +43,7 @@ export const v3SnapshotFileName = 'snapshot.db';
 export type InitialDataOptions = {
   /** Whether to accept a snapshot with a missing or wrong hash. */
   readonly skipsHash: boolean;
-  /** How many v3 revisions to skip, so that watches held by the old cluster's clients are canceled. */
+  /** The number to add to the v3 revision, so that watches held by the old cluster's clients are canceled. */
   readonly bumpRevision?: number;
 };
 
@@ -116,7 +116,10 @@ async function readEtcdDataDir(
   return { index, store: state.store, members: state.members, v3, origin: formatEtcdName(data) };
 }
 
-/** Applies every log entry, even those not known to be committed, as a backup does. */
+/**
+ * Reads a Corral data directory. Like a backup, it includes every log entry, even those not known
+ * to be committed.
+ */
 async function readCorralDataDir(
   dataDir: string,
   { clock, logger }: Dependencies,

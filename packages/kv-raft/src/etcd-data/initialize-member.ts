@@ -13,7 +13,10 @@ export class InitialDataError extends CodedError<'E_INITIAL_DATA'> {}
 type InitConfig = Pick<ServerConfig, 'initialData' | 'bumpRevision' | 'enableV3'>;
 type MemberPlan = BootstrapPlan & { readonly kind: 'new' | 'join' };
 
-/** Rejects with InitialDataError or DiskError, in which case no member is created. */
+/**
+ * Creates a new member on disk according to `plan`. Rejects with InitialDataError or DiskError, in
+ * which case nothing is created.
+ */
 export async function initializeMember(
   options: DataDirOptions,
   plan: MemberPlan,

@@ -130,7 +130,7 @@ function readSegment(
   while (offset < bytes.length) {
     const start = offset + lengthBytes;
     const { length, padding } = readLength(bytes, offset);
-    // The rest of the file is preallocated space.
+    // A length of zero marks the end of the records. The rest of the file is preallocated space.
     if (length === 0 && start <= bytes.length) return undefined;
     const end = start + length + padding;
     try {
@@ -185,7 +185,10 @@ function applyRecord(record: Buffer, state: ReadState): void {
   state.crc = crc;
 }
 
-/** Appends an entry, replacing any entries from its index on, which an earlier leader wrote. */
+/**
+ * Appends an entry. If its index is already taken, it replaces that entry and all later ones, which
+ * came from an earlier leader.
+ */
 function addEntry(entry: Buffer, state: ReadState): void {
   const { type, term, index } = entryHeader.decode(entry);
   const position = index - state.afterIndex - 1;

@@ -2,12 +2,12 @@
 import { TooLargeError, readLimited } from '@corral/kit';
 import { EtcdDataError } from './errors.js';
 
-/** Well above the 64 MB at which etcd starts a new WAL file. */
+/** The maximum file size. It is well above the 64 MB at which etcd starts a new WAL file. */
 const bytesMax = 1024 ** 3;
 
 /**
- * Throws EtcdDataError, with `advice` appended to its message, if the file is too large. System
- * errors are passed through.
+ * Reads a file of up to `bytesMax`. For a larger one, throws EtcdDataError with `advice` appended
+ * to the message. System errors are passed through.
  */
 export async function readMemberFile(path: string, advice = ''): Promise<Buffer> {
   try {

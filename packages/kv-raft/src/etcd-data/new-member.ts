@@ -17,8 +17,9 @@ import type { EtcdData } from './state.js';
 const chunkBytes = 1024 * 1024;
 
 /**
- * Atomically creates the member in `options.dataDir`. `peerUrls` is the fallback if the data does
- * not include this member's own URLs. `token` makes the new IDs unique.
+ * Atomically creates a single-member cluster in `options.dataDir` from etcd's data. The member
+ * keeps its peer URLs, or gets `peerUrls` if the data has none for it. `token` makes the new IDs
+ * unique.
  */
 export async function createFromEtcd(
   options: DataDirOptions,
@@ -53,7 +54,7 @@ export async function createMemberFromContent(
   await createMember(options, { identity, hardState, snapshot: { meta, chunks }, entries: [] });
 }
 
-/** Deterministic: equal content produces equal chunks. */
+/** Encodes the content as snapshot chunks. Equal content always produces equal chunks. */
 export function encodeInitialSnapshot({
   meta,
   store,

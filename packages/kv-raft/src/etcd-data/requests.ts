@@ -20,7 +20,10 @@ import {
 } from '../member/state/members.js';
 import { EtcdDataError } from './errors.js';
 
-/** Undefined for an entry that does not change the v2 store. */
+/**
+ * A decoded log entry: a v2 store command, a marker for a v3 request, or undefined if the entry
+ * changes nothing.
+ */
 export type EtcdRequest = Command | { readonly kind: 'v3' } | undefined;
 
 const v2Request = new MessageType('Request', {
@@ -39,7 +42,10 @@ const v2Request = new MessageType('Request', {
 });
 const v2Methods: readonly string[] = ['POST', 'PUT', 'DELETE', 'QGET', 'SYNC'];
 
-/** Since 3.5, etcd has dedicated requests for the cluster data that 2.0 to 3.4 set under "/0" in the v2 store. */
+/**
+ * Field numbers of the requests that set cluster metadata since etcd 3.5. Earlier versions wrote it
+ * under "/0" in the v2 store.
+ */
 const clusterFields = { setVersion: 1300, publish: 1301 } as const;
 const setVersion = new MessageType('ClusterVersionSetRequest', { version: text(1) });
 const attributes = new MessageType('Attributes', { name: text(1), clientUrls: list(text(2)) });
@@ -48,9 +54,12 @@ const publish = new MessageType('ClusterMemberAttrSetRequest', {
   attributes: inner(2, () => attributes),
 });
 /**
- * The ranges of request field numbers known up to etcd 3.7: ID and v3 API, header, users and roles,
- * cluster (including downgrades, which change no data), and a probe for whether an older version
- * understands the log.
+ * The request field numbers defined up to etcd 3.7, as inclusive ranges. In order:
+ * - the request ID and the v3 API
+ * - the header
+ * - users and roles
+ * - cluster metadata, including downgrades, which change no data
+ * - a probe for whether an older version can read the log
  */
 const knownFields = [
   [1, 11],
@@ -60,13 +69,13 @@ const knownFields = [
   [9900, 9900],
 ] as const;
 
-/** Throws EtcdDataError for a request from a newer etcd version. */
+/** Decodes the data of a log entry. Throws EtcdDataError for a request from a newer etcd version. */
 export function readEtcdRequest(data: Buffer): EtcdRequest {
   // A new leader appends an empty entry.
   if (data.length === 0) return undefined;
   const fields = readDelimitedFields(data);
-  // Field 2 is either a v2 method name or an embedded v2 request. No method name is a valid encoded
-  // request.
+  // In a bare v2 request, field 2 is the method name. In etcd 3's wrapper, it is the embedded v2
+  // request. The two cannot be confused, because no method name is a valid encoded request.
   const field2 = fields.get(2);
   if (field2 !== undefined) {
     const isMethod = v2Methods.includes(field2.toString('latin1'));
@@ -126,7 +135,7 @@ function toCommand(request: MessageOf<typeof v2Request>): Command | undefined {
   }
 }
 
-/** etcd stores times in nanoseconds, with 0 meaning unset. */
+/** Converts an etcd timestamp, which is in nanoseconds, to milliseconds. 0 means unset. */
 function toEpochMs(nanoseconds: bigint): number | undefined {
   return nanoseconds === 0n ? undefined : Number(nanoseconds) / 1e6;
 }

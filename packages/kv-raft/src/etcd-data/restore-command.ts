@@ -25,7 +25,7 @@ const valueFlags = [
 const markCompactedFlag = 'mark-compacted';
 const skipHashFlag = 'skip-hash-check';
 
-/** Returns the exit code: 0 on success, 1 if the restore failed, 2 for a usage error. */
+/** Runs the restore. Returns the exit code: 0 on success, 1 on failure, 2 for a usage error. */
 export async function runRestore(
   args: readonly string[],
   stderr: (text: string) => void,
@@ -83,8 +83,8 @@ export async function runRestore(
 }
 
 /**
- * As in etcd, --bump-revision and --mark-compacted must be used together, because the skipped
- * revisions cannot be read.
+ * Returns an error message if --bump-revision is invalid. As in etcd, it must be used together with
+ * --mark-compacted, because the skipped revisions cannot be read.
  */
 function validateBump(text: string, isCompacted: boolean): string | undefined {
   const max = 2 ** 52;

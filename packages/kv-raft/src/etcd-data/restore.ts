@@ -34,7 +34,10 @@ export type RestoreOptions = InitialDataOptions & {
 const hashBytes = 32;
 const sectorBytes = 512;
 
-/** Never overwrites existing data, and cleans up after a failure. */
+/**
+ * Creates a member's data directory from a snapshot or backup, and returns its IDs. Never
+ * overwrites existing data, and cleans up after a failure.
+ */
 export async function restoreSnapshot(options: RestoreOptions): Promise<Identity> {
   const { path, skipsHash, bumpRevision = 0, config, clock, logger, pid } = options;
   const { dataDir, walDir, initialCluster, initialClusterToken } = config;

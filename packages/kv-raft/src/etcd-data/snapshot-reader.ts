@@ -15,7 +15,10 @@ export type EtcdSnapshot = {
   readonly content: PlainContent;
 };
 
-/** Returns undefined if there is no snapshot. Like etcd, skips corrupt snapshots. */
+/**
+ * Reads the newest intact snapshot in `snapDir`, or returns undefined if there is none. Like etcd,
+ * skips corrupt snapshots.
+ */
 export async function readNewestEtcdSnapshot(
   snapDir: string,
   logger: Logger,
@@ -26,8 +29,8 @@ export async function readNewestEtcdSnapshot(
     try {
       return readSnapshot(await readMemberFile(path));
     } catch (error) {
-      // The file is too large rather than corrupt. Falling back to an older snapshot would only
-      // cause a misleading error about the log.
+      // An EtcdDataError means that the file is too large, not corrupt. Falling back to an older
+      // snapshot would only cause a misleading error about the log.
       if (error instanceof EtcdDataError) throw error;
       const message = 'an etcd snapshot is damaged; trying the previous one';
       logger.warn(message, { path, error: describeDecodeError(error) });
@@ -100,7 +103,7 @@ function readStore(text: string): PlainContent {
   };
 }
 
-/** Yields each directory before its children. */
+/** Yields all nodes of the tree, each directory before its children. */
 function* walkNodes(root: NodeJson): Generator<PlainNode> {
   const stack = [root];
   for (let node = stack.pop(); node !== undefined; node = stack.pop()) {

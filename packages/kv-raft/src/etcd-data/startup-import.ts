@@ -25,7 +25,10 @@ import type { EtcdData, ReadV3 } from './state.js';
 /** The file in the new directory that records how much of etcd's log was imported. */
 const importRecordName = 'taken-over.json';
 
-/** Returns the directories that this member will use. Rejects with EtcdDataError or DiskError. */
+/**
+ * Imports etcd's data, unless an earlier start already did, and returns the directories that this
+ * member will use. Rejects with EtcdDataError or DiskError.
+ */
 export async function importEtcdDataDir(options: StartOptions): Promise<MemberDirs> {
   const { config, logger } = options;
   const dirs = importTargetDirs(config);
@@ -57,7 +60,10 @@ export async function importEtcdDataDir(options: StartOptions): Promise<MemberDi
   return dirs;
 }
 
-/** Returns undefined if the v3 API is disabled, because the member could not use the v3 keys. */
+/**
+ * Loads the reader for etcd's v3 data. Returns undefined if the v3 API is disabled, because the
+ * member could not use that data.
+ */
 async function loadV3Reader({ config, clock }: StartOptions): Promise<ReadV3 | undefined> {
   if (!config.enableV3) return undefined;
   const { readV3Data } = await import('./v3-data.js');
@@ -72,8 +78,8 @@ async function createImportedMember(
   const { config, clock, logger, pid } = options;
   const { dataDir } = to;
   const diskOptions = { ...to, clock, logger, pid };
-  // The token is deterministic, so the leftovers of an interrupted attempt are recognized as this
-  // member's.
+  // Use a fixed token, so that every attempt generates the same IDs and recognizes the files left
+  // by an interrupted one.
   const newMember = { peerUrls: config.initialAdvertisePeerUrls, token: `corral ${data.memberId}` };
   let lock: { release(): void } | undefined;
   try {

@@ -69,13 +69,16 @@ export class EtcdState {
     }
   }
 
-  /** Attributes that a member publishes after its removal are ignored. */
+  /**
+   * Whether the command publishes the attributes of a member that is not in the cluster, such as a
+   * removed one. Such commands are ignored.
+   */
   #isForUnknownMember({ path }: Exclude<Command, { readonly kind: 'expire' }>): boolean {
     const id = /^\/0\/members\/([0-9a-f]{1,16})\/attributes$/.exec(path)?.[1];
     return id !== undefined && this.members.get(id) === undefined;
   }
 
-  /** As in etcd, a change that conflicts with the current membership has no effect. */
+  /** Applies a membership change. As in etcd, a change that conflicts with the current membership has no effect. */
   #applyChange({ type, nodeId, context }: MessageOf<typeof confChange>): void {
     const node = nodeId.toString(16);
     const existing = this.members.get(node);
@@ -142,8 +145,9 @@ export function formatEtcdName({ version }: Pick<EtcdData, 'version'>): string {
 }
 
 /**
- * Reads the data of a real etcd. All log entries are applied, because etcd persists the commit
- * index only after responding to the client. Throws EtcdDataError.
+ * Reads the data of a real etcd. Entries that are not marked as committed are applied too. They may
+ * have been acknowledged, because etcd responds to the client before it persists the commit index.
+ * Throws EtcdDataError.
  */
 export async function readEtcdData(
   dirs: EtcdDirs,
@@ -218,8 +222,9 @@ async function readFiles(
 }
 
 /**
- * Returns the path of the current database. A database received from the leader is stored next to
- * the old one until it replaces it, and etcd may have been killed before that step.
+ * Returns the path of the current v3 database, which is normally `db`. etcd saves a database
+ * received from the leader as INDEX.snap.db and then renames it, but may have been killed before
+ * the rename.
  */
 function findDatabase(snapDir: string, snapshotIndex: number): string {
   const defaultPath = join(snapDir, 'db');
@@ -266,7 +271,11 @@ function readDatabaseVersions(path: string): readonly string[] {
   }
 }
 
-/** An upgraded member stores the old version until all members of its cluster are upgraded. */
+/**
+ * Extends an error about a missing start of the log with a hint that etcd 3.8 may be the cause. The
+ * version check can miss 3.8, because a member stores the old version until its whole cluster is
+ * upgraded.
+ */
 function withUpgradeHint(error: unknown): unknown {
   if (!(error instanceof EtcdDataError) || error.details['isStartMissing'] !== true) return error;
   const hint =

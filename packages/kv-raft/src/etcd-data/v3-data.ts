@@ -1,5 +1,5 @@
-// Reads the v3 data of a real etcd: its database, plus the logged requests that are not in the
-// database yet, because etcd commits it up to 100 ms later.
+// Reads the v3 data of a real etcd. That is its database, plus the WAL entries that the database
+// does not include yet, because etcd commits the database up to 100 ms after the WAL.
 import {
   DatabaseReader,
   MessageType,
@@ -43,15 +43,18 @@ const commandTypesByField: ReadonlyMap<number, number> = new Map([
 const anonymousRequestId = { session: 0, sequence: 0, low: 0 };
 const headerField = 100;
 /**
- * This field holds a v2 request or its method. The other fields of a v2 request reuse the numbers
- * above, so it must be checked first.
+ * The field that marks an entry as a v2 request. It must be checked first, because the other fields
+ * of a v2 request reuse the numbers in `commandTypesByField`.
  */
 const v2Field = 2;
 /** Old etcd releases log the plaintext password for these commands, and store the hash only in the database. */
 const passwordCommands: readonly number[] = [commandType.userAdd, commandType.userChangePassword];
 const credentials = new MessageType('Credentials', { name: text(1), password: text(2) });
 
-/** `path` is the database file. Throws EtcdDataError, or the error from reading that file. */
+/**
+ * Loads the etcd database at `path`, and applies the `entries` that it does not include yet. Throws
+ * EtcdDataError, or the error from reading the file.
+ */
 export function readV3Data(
   path: string,
   entries: readonly EtcdEntry[],
@@ -72,8 +75,8 @@ export function readV3Data(
     const logged = decodeLoggedCommand(data);
     if (logged === undefined) continue;
     if (logged.user !== undefined) {
-      // Up to etcd 3.3, `consistent_index` only tracks key changes, so the user may already be in
-      // the database.
+      // The database may already have this user and the password hash. Up to etcd 3.3, its applied
+      // index (`consistent_index`) does not advance for changes to users.
       if (machine.auth.user(logged.user) !== undefined) continue;
       const dataDir = path.replace(/\/member\/snap\/db$/, '');
       throw new EtcdDataError(
@@ -97,11 +100,14 @@ function* readKeyVersions(database: DatabaseReader) {
 
 type LoggedCommand = {
   readonly command: V3Command;
-  /** The user whose password this command sets, if the command lacks the password hash. */
+  /** Set if the command has a plaintext password instead of a hash. Names the user whose password it is. */
   readonly user?: string;
 };
 
-/** Returns undefined if the entry does not affect any imported data. */
+/**
+ * Converts an etcd log entry to a Corral v3 command. Returns undefined if the entry does not affect
+ * the imported v3 data.
+ */
 function decodeLoggedCommand(data: Buffer): LoggedCommand | undefined {
   const fields = readDelimitedFields(data);
   if (fields.has(v2Field)) return undefined;

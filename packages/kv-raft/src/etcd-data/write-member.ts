@@ -26,12 +26,12 @@ export type NewEtcdMember = {
 
 const memberChangeEntry = 1;
 
-/** Used when the source has only v2 data. */
+/** Creates an empty v3 state, for exporting a source that has only v2 data. */
 export function createEmptyV3Machine(clock: Clock): V3Machine {
   return new V3Machine({ clock, defer: (run) => run() });
 }
 
-/** `dataDir` must exist and be empty. */
+/** Writes the data directory of a real etcd member to `dataDir`, which must exist and be empty. */
 export async function writeEtcdMember(
   dataDir: string,
   v3: V3Machine,

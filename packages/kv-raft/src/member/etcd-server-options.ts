@@ -13,7 +13,10 @@ export type EtcdServerOptions = {
   readonly name: string;
   readonly advertiseClientUrls: readonly string[];
   readonly recovered: RecoveredState;
-  /** The peers that a joining member dials until it appears in its own log. Empty after a restart, as in etcd. */
+  /**
+   * The peers that a joining member connects to until its log contains its own addition. Empty
+   * after a restart, as in etcd.
+   */
   readonly seedPeers: readonly PeerAddress[];
   readonly storage: Storage;
   /** Creates the transport. The server passes itself as `events`. */
@@ -23,25 +26,26 @@ export type EtcdServerOptions = {
   readonly makeCore?: (...args: ConstructorParameters<typeof RaftNode>) => RaftNode;
   readonly tickMs: number;
   readonly snapshotCount: number;
-  /** How many entries the log retains after a snapshot. Defaults to `keptEntries` in storage.ts. */
+  /** How many entries the log retains after a snapshot. Defaults to `catchUpEntries` in storage.ts. */
   readonly keptEntries?: number;
   readonly strictReconfigCheck: boolean;
   /** The maximum number of learners (`--max-learners`). Defaults to etcd's limit. */
   readonly learnersMax?: number | undefined;
-  /** With `log`, each quorum read is a log entry, as in etcd 2.3. */
+  /** How quorum reads are served: with ReadIndex, or as one log entry per read, as in etcd 2.3. */
   readonly quorumRead: 'index' | 'log';
   readonly failover: Failover;
-  /** How many past events are kept for watches to start from. Defaults to 1,000, as in etcd. */
+  /** How many past events are kept so that a watch can start at an earlier index. Defaults to 1,000, as in etcd. */
   readonly historyMax?: number;
   /** The v3 state machine. Without it, this member tells its peers that it supports only v2. */
   readonly v3?: Machine | undefined;
   /** The etcd version that this member reports at /version. Defaults to 2.3. */
   readonly version?: string | undefined;
-  /** A number that is unique across all members and all their restarts. */
+  /** Identifies this process's proposals. Must be unique across all members and all their restarts. */
   readonly session: number;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly setLogLevel: Backend['setLogLevel'];
+  /** Runs a function after pending I/O has been handled, like `setImmediate`. */
   readonly defer: (run: () => void) => void;
   readonly onFatal: (error: unknown) => void;
   /** Called when this member has been removed from the cluster. */

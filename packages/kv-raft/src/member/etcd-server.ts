@@ -1,6 +1,6 @@
-// A cluster member. Connects the replicated state, the Raft core and its host loop to requests from
-// clients and peers. server.ts supplies the sockets, files and flags, and the HTTP handlers use
-// member-backend.ts.
+// One member of a cluster. Wires together the Raft core, the loop that drives it and the replicated
+// state, and routes requests from clients and peers to them. server.ts supplies the sockets, files
+// and flags.
 import { RaftNode } from '@corral/raft';
 import type { Entry, MembershipChange, Message, NodeId, SoftState } from '@corral/raft';
 import { alreadyBootstrappedError } from './common/ids.js';
@@ -57,7 +57,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
   readonly #snapshotter: Snapshotter;
   readonly #proposals: Proposals;
   readonly #proposer: Proposer;
-  /** The read queues of both APIs. v3 has a separate queue only in the `etcd` failover mode. */
+  /** The queues of linearizable reads. v2 and v3 share one, except in the `etcd` failover mode. */
   readonly #allReads: ReadonlySet<ReadQueue>;
   readonly #failover: FailoverPolicy;
   readonly #changes: MemberChanges;
@@ -68,7 +68,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
   readonly #fullDisk: FullDisk;
   readonly #gate: FeatureGate;
   readonly #knownPeers: KnownPeers;
-  /** The time at which each connected peer connected. */
+  /** When the current connection to each peer was established. */
   readonly #upSince = new Map<NodeId, number>();
   readonly #connectionUptime: ConnectionUptime;
   /** Peers whose process has exited. */
@@ -98,7 +98,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
       peerSilenceTimeoutMs(options.failover, electionTimeoutMs),
     );
 
-    // The state restored from the snapshot, and the membership.
+    // Restore the replicated state from the snapshot, and set up peer tracking.
     const applier = new Applier(this, options);
     this.#applier = applier;
     this.#knownPeers = new KnownPeers({
@@ -121,7 +121,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     this.#gate = gate;
     if (snapshot !== undefined) applier.restore(snapshot.meta, snapshot.chunks);
 
-    // The Raft core and the peer transport.
+    // Create the Raft core and the peer transport.
     const config = { ...options.raft, ...timing.elections, id: self };
     const state = { hardState, entries, snapshot: snapshot?.meta };
     const core = options.makeCore?.(config, state) ?? new RaftNode(config, state);
@@ -132,7 +132,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     this.transport = transport;
     gate.scanEntries(entries);
 
-    // The components that serve clients: writes, reads and membership changes.
+    // Create the handlers of client requests: writes, reads and membership changes.
     const emulatesEtcd = options.failover === 'etcd';
     const limits = { timeoutMs, resendMs: timing.resendMs, emulatesEtcd, pendingBytesMax };
     const proposals = new Proposals({ session, clock, limits, metrics });
@@ -171,7 +171,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     });
     this.#changes = changes;
 
-    // Forwarding to the leader, and failover when the leader is lost.
+    // Set up request forwarding to the leader, and failover for when the leader is lost.
     const upSince = this.#upSince;
     const failoverDependencies = {
       clock,
@@ -199,7 +199,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     });
     this.#forwardedChanges = new ForwardedChanges({ transport, changes });
 
-    // The host loop, housekeeping and snapshots.
+    // Create the background tasks and the loop that drives the core.
     this.#housekeeping = new Housekeeping({
       ...recovered.identity,
       options: this.#options,
@@ -256,8 +256,8 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
   }
 
   /**
-   * Whether a leader is known, its first entry has been applied locally, and this member's name and
-   * client URLs are published. etcd reports that it is ready at this point.
+   * Whether the member is ready, by etcd's definition: it knows the leader, has applied an entry of
+   * the current term, and has published its name and client URLs.
    */
   get isAnnounced(): boolean {
     const { leader, term } = this.#core;
@@ -289,8 +289,8 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
    */
   async handOver(timeoutMs: number): Promise<void> {
     this.#stopping = true;
-    // etcd picks the longest-connected peer, polls once per tick, and keeps serving clients in the
-    // meantime.
+    // The `etcd` failover mode imitates etcd, which picks the longest-connected peer, checks for a
+    // new leader once per tick, and keeps serving clients in the meantime.
     const { failover, tickMs } = this.#options;
     const transferOptions =
       failover === 'etcd' ? { upSince: this.#upSince, pollIntervalMs: tickMs } : {};
@@ -321,17 +321,18 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     this.#campaignEarly();
   }
 
-  /** Called before each iteration of the host loop. */
+  /** Submits the batched requests to the core or the leader. Called before each iteration of the host loop. */
   beforeTurn(): void {
     const hasNewLeader =
       this.#core.leader !== undefined && !this.#leadership.isRecorded(this.#core);
-    // In `quick` mode, all pending requests are resent once the new leader is recorded. Anything
-    // sent now would be sent twice.
+    // In the `quick` failover mode, `onSoftState` is about to resend all pending requests to the
+    // new leader. Do not flush now, or they would be sent twice.
     if (hasNewLeader && this.#options.failover === 'quick') return;
     this.#proposer.flush();
     for (const reads of this.#allReads) reads.flush();
-    // With a stale membership, a leader would validate changes against it and make a removed member
-    // a voter again.
+    // Hold back membership changes until the committed ones are applied. Otherwise a leader would
+    // validate them against an outdated member list, and could add a removed member back as a
+    // voter.
     if (!this.#host.hasStaleMembership) this.#changes.flush();
   }
 
@@ -364,7 +365,8 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
   }
 
   onApplied(): void {
-    // Clients wait until the member is ready, so do not delay publishing until the next tick.
+    // Publish the name and client URLs now rather than at the next tick, because clients are
+    // waiting for this member to become ready.
     if (!this.#housekeeping.isPublished) this.#housekeeping.announce(this.#core.leader);
     for (const reads of this.#allReads) reads.onApplied();
   }
@@ -401,9 +403,10 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     this.onRemoved();
   }
 
-  /** Updates the transport after names, addresses or the membership changed. */
+  /** Updates the transport's list of peers after a change to the members or their addresses. */
   onClusterData(): void {
-    // The constructor restores the state before it creates the transport.
+    // The constructor triggers this callback when it restores the snapshot, before the transport
+    // exists.
     if (!this.#isStarted) return;
     this.transport.setPeers(this.#knownPeers.list());
     this.transport.setRemoved(this.#applier.members.removed);
@@ -447,6 +450,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     this.#schedule();
   }
 
+  /** Called when a chunk of a large message arrives from a peer. */
   onPart(from: NodeId): void {
     this.#host.onChunkReceived(from);
   }
@@ -460,9 +464,9 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
   }
 
   /**
-   * A peer reports that this member has run before. If the log has no entry from any leader, the
-   * member has lost its data and must not vote. The check uses the last entry's term, because
-   * voting alone raises the current term.
+   * Called when a peer reports that this member has run before. If the log has no entry from any
+   * leader, the member has lost its data, and stops so that it cannot vote. The current term cannot
+   * show this, because a vote alone raises it.
    */
   onStartedBefore(): void {
     if (this.#core.lastTerm <= firstTerm) this.onFatal(alreadyBootstrappedError(this.memberId));
@@ -487,9 +491,9 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     this.stats.onUnreachable(node);
     this.#core.reportUnreachable(node);
     if (node === this.#core.leader) this.#failover.onLeaderUnreachable();
-    // A refused connection means that the peer's process has exited, so it cannot be leading
-    // anymore. The core checks that the peer was the leader and whether an early election is
-    // allowed. The rules for logs, terms and votes are unaffected.
+    // A refused connection means that the peer's process has exited. If that peer was the leader,
+    // the core may start an election early. Only the timing changes, not Raft's rules for logs,
+    // terms and votes.
     if (reason === 'refused') {
       this.#exitedPeers.add(node);
       this.#core.leaderLost(node);
@@ -498,7 +502,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
   }
 
   onRemoved(): void {
-    // No pending request will get a response anymore, so fail them all now.
+    // The cluster no longer responds to a removed member, so fail its pending requests now.
     this.#failAll();
     this.#options.onRemoved();
   }
@@ -506,7 +510,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
   // Internals
 
   readonly #schedule = (): void => {
-    // Requests to a stopped member would otherwise wait forever.
+    // A stopped member fails new requests immediately, because they would otherwise wait forever.
     if (this.#host.isClosed) this.#failAll();
     else this.#host.schedule();
   };
@@ -525,7 +529,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
   ): Promise<void> {
     const { clock } = this.#options;
     const schedule = (): void => this.#host.schedule();
-    // Flush now, because nothing can be appended once the transfer has started.
+    // Append the batched proposals first, because the core accepts none during a leadership transfer.
     this.#proposer.flush(false);
     const { transport } = this;
     return transferLeadership({
@@ -549,8 +553,9 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
 }
 
 /**
- * Drops the recovered data, which the state and the log now own. A second copy would double the
- * memory use of a large store.
+ * Returns the recovered state without its snapshot and all but the last log entry. The state
+ * machine and the Raft log hold that data, and a second copy would double the memory use of a large
+ * store.
  */
 function withoutContent({ entries, ...rest }: RecoveredState): RecoveredState {
   return { ...rest, snapshot: undefined, entries: entries.slice(-1) };

@@ -40,7 +40,7 @@ export class Housekeeping {
     this.#serverOptions = options.options;
   }
 
-  /** Whether this process has seen its name and client URLs in the cluster state. */
+  /** Whether this member has confirmed, since it started, that its name and client URLs are published. */
   get isPublished(): boolean {
     return this.#isPublished;
   }
@@ -54,15 +54,16 @@ export class Housekeeping {
 
   /** Publishes this member's name and client URLs, unless the cluster state already has them. */
   announce(leader: NodeId | undefined): void {
-    // Wait until an entry from a leader is on disk. A member that has published but has an empty
-    // log is assumed to have lost its data.
+    // Do not publish until this member has saved an entry from a leader. If it restarted as a
+    // published member without such an entry, it would be assumed to have lost its data.
     if (leader !== undefined && this.#options.applier.appliedTerm > firstTerm) this.#publish();
   }
 
   /** Called when this member becomes leader. Sets the initial cluster version if there is none. */
   startLeading(): void {
     const { applier, proposals } = this.#options;
-    // Proposals from an earlier term as leader may be lost, and would take a long time to time out.
+    // Stop waiting for proposals from an earlier term. They may be lost, and would take long to
+    // time out.
     this.#isExpiring = false;
     this.#isRaisingVersion = false;
     if (applier.members.clusterVersion !== undefined) return;
@@ -75,7 +76,7 @@ export class Housekeeping {
     });
   }
 
-  /** The cluster version is the lowest version of all members, and never decreases. (etcd, server.go) */
+  /** Raises the cluster version to the lowest version among the members. It never decreases. (etcd, server.go) */
   #raiseVersion(): void {
     const { applier, proposals } = this.#options;
     const { logger } = this.#serverOptions;
@@ -94,7 +95,7 @@ export class Housekeeping {
     });
   }
 
-  /** Logs etcd's exact message, which scripts wait for before they use the v3 API. */
+  /** Logs a new cluster version with etcd's exact message, which scripts wait for before they use the v3 API. */
   #logVersionChange(): void {
     const { clusterVersion: currentVersion = clusterVersion } = this.#options.applier.members;
     if (currentVersion === this.#loggedVersion) return;
@@ -138,7 +139,10 @@ export class Housekeeping {
       });
   }
 
-  /** With shared URLs, requests and health checks meant for one member would reach another. */
+  /**
+   * Warns if another member advertises one of these URLs. Requests and health checks could then
+   * reach the wrong member.
+   */
   #warnOfSharedUrls(clientUrls: readonly string[]): void {
     const { memberId, applier } = this.#options;
     for (const other of applier.members.list()) {
@@ -153,7 +157,10 @@ export class Housekeeping {
     }
   }
 
-  /** Keys expire by the leader's clock. The entry carries the leader's time to all members. */
+  /**
+   * Proposes the deletion of expired keys. The entry carries the leader's time, so all members
+   * expire the same keys.
+   */
   #expireKeys(): void {
     const { applier, proposals } = this.#options;
     const { clock } = this.#serverOptions;
@@ -167,7 +174,10 @@ export class Housekeeping {
   }
 }
 
-/** A v2-only member publishes neither level nor version, so its version is not compared. */
+/**
+ * Whether the published capabilities are up to date. A v2-only member publishes no version, so only
+ * its level is compared.
+ */
 function sameCapabilities(
   published: Capabilities | undefined,
   { level, version }: Capabilities,

@@ -22,7 +22,7 @@ export function raftStatusView(status: Status): Readonly<Record<string, unknown>
     commit: status.commit,
     lead: status.leader ?? '0',
     raftState: `State${capitalize(status.role)}`,
-    // Only learners have this field, so the output of other members matches etcd 2.3.
+    // Omit the field for voters, so that their output matches etcd 2.3.
     ...(status.learners.includes(status.id) ? { learner: true } : {}),
     progress,
   };

@@ -1,6 +1,6 @@
-// The wire format of peer messages. Raft and host messages are binary, and their sender and
-// recipient are implied by the connection. The handshake is JSON, because it is rare and must work
-// between different versions.
+// The wire format of peer messages. Raft messages and forwarded client requests (host messages) are
+// binary, and the connection implies their sender and recipient. The handshake is JSON, because it
+// is rare and must work between different versions.
 import type { Entry, Message, NodeId, SnapshotMeta } from '@corral/raft';
 import {
   decodeEntries,
@@ -13,7 +13,7 @@ import type { HostMessage } from './transport.js';
 import { entryLevel } from '../disk/entry-level.js';
 import { FrameError } from './frame.js';
 
-/** The numbers are part of the wire format. */
+/** The type byte of each kind of frame. These values are part of the wire format. */
 export const frameType = {
   hello: 1,
   helloResponse: 2,
@@ -46,27 +46,30 @@ export type Hello = {
   readonly clusterId: string;
   readonly from: NodeId;
   readonly to: NodeId;
-  /** The entry level that the sender supports. Omitted by v2-only members. */
+  /** The sender's `entryLevel`, which says what kinds of log entries it supports. Omitted by v2-only members. */
   readonly level?: number;
-  /** The sender knows that the recipient has started before. */
+  /**
+   * True if the sender knows that the recipient has run before, so that the recipient can detect
+   * that it lost its data.
+   */
   readonly hasStarted?: boolean;
-  /** Identifies this dial among the sender's dials. */
+  /** A random ID of this connection attempt, which `HelloResponse.gaveUp` refers to. */
   readonly dial?: number;
   /** Set if the connection is for transferring one snapshot. */
   readonly snapshot?: { readonly term: number; readonly meta: SnapshotMeta };
 };
 
 export type HelloResponse =
-  /** `wallTime` is the responder's clock, in epoch milliseconds. */
+  /** The connection is accepted. `wallTime` is the responder's clock, in epoch milliseconds. */
   | {
       readonly ok: true;
       readonly wallTime?: number;
       readonly level?: number;
-      /** The responder knows that the dialer has started before. */
+      /** True if the responder knows that the dialer has run before. */
       readonly hasStarted?: boolean;
       /**
-       * The ID of a dial that the responder abandoned in favor of this connection. That dial's
-       * hello may still arrive.
+       * Set if both sides dialed at once: the ID of the responder's own connection attempt, which
+       * it abandoned. The hello of that attempt may still arrive, and must be rejected.
        */
       readonly gaveUp?: number;
     }
@@ -201,7 +204,10 @@ export function encodeHostMessage(message: HostMessage): Encoded {
   }
 }
 
-/** Returns undefined if `type` is not a Raft message. Throws `FrameError` if the payload is malformed. */
+/**
+ * Decodes a Raft message, or returns undefined if `type` is another kind of frame. Throws
+ * `FrameError` if the payload is malformed.
+ */
 export function decodeMessage(
   type: number,
   payload: Buffer,
@@ -244,7 +250,7 @@ export function decodeMessage(
   }
 }
 
-/** Returns undefined if `type` is not a host message. */
+/** Decodes a `HostMessage`, or returns undefined if `type` is another kind of frame. */
 export function decodeHostMessage(type: number, payload: Buffer): HostMessage | undefined {
   switch (type) {
     case frameType.propose:
@@ -284,8 +290,8 @@ export function decodeHostMessage(type: number, payload: Buffer): HostMessage | 
 
 function readBlock(bytes: Buffer): readonly Entry[] {
   if (bytes.length === 0) return [];
-  // Copy the bytes, because the socket reuses its receive buffer and shares it with other frames,
-  // and the entries outlive it. The same copy is later written to the WAL.
+  // Copy the bytes, because the entries outlive the socket's receive buffer, which is reused and
+  // shared with other frames. This copy is later written to the WAL as is.
   const block = Buffer.from(bytes);
   const entries = decodeEntries(block);
   rememberBlock(entries, block);

@@ -8,10 +8,13 @@ import { extendCrc } from '../disk/checksum.js';
 export class FrameError extends CodedError<'E_PEER_FRAME'> {}
 
 export const frameHeaderBytes = 9;
-/** Enough for an append with the largest client request, plus headroom. */
+/** The maximum frame size. It fits an append message with the largest client request, plus headroom. */
 const frameBytesMax = 64 * 1024 * 1024;
 
-/** The first bytes of a peer protocol connection. No HTTP method starts with a zero byte. */
+/**
+ * The first bytes of a peer connection. They distinguish it from HTTP, since no HTTP method starts
+ * with a zero byte.
+ */
 export const magic = Buffer.from([0x00, 0x43, 0x52, 0x4c]);
 
 /** Builds the header of a frame whose payload is `parts`. The parts follow it on the wire unchanged. */
@@ -45,7 +48,7 @@ export class FrameReader {
     return this.#neededBytes > frameHeaderBytes;
   }
 
-  /** Throws `FrameError` on an invalid frame. */
+  /** Adds received bytes, and calls `onFrame` for each complete frame. Throws `FrameError` on an invalid one. */
   push(chunk: Buffer): void {
     this.#chunks.push(chunk);
     this.#bufferedBytes += chunk.length;

@@ -13,25 +13,23 @@ export type DialResult =
   | {
       readonly kind: 'up';
       readonly socket: Socket;
+      /** The bytes that arrived after the handshake response. */
       readonly rest: Buffer;
-      /** A lower bound on the difference between the two clocks, which holds however long the response took. */
+      /** The minimum difference between the two members' clocks, after allowing for the round-trip time. */
       readonly clockDifferenceMs: number;
-      /** The entry level that the peer supports. */
+      /** The peer's `entryLevel`, which says what kinds of log entries it supports. */
       readonly level: number;
       /** The peer reports that this member has started before. */
       readonly hasStarted: boolean;
-      /** The ID of the dial that the peer abandoned in favor of this one. */
+      /** If both sides dialed at once, the ID of the connection attempt that the peer abandoned. */
       readonly abandonedDial: number | undefined;
     }
-  /** The peer's entry level is too low for this cluster. */
+  /** The peer runs a version that is too old for this cluster. */
   | { readonly kind: 'outdated' }
   | { readonly kind: 'rejected'; readonly response: HelloResponse & { readonly ok: false } }
   /** The connection was refused: the process has exited or has not started yet. */
   | { readonly kind: 'connection-refused' }
-  /**
-   * The peer closed the connection, did not respond or was unreachable. None of these proves
-   * anything about its process.
-   */
+  /** The peer closed the connection, did not respond or was unreachable. Its process may or may not be running. */
   | {
       readonly kind: 'failed';
       readonly reason: string;
@@ -40,8 +38,8 @@ export type DialResult =
     };
 
 /**
- * The same as etcd's timeout, because peers can be far apart. (etcd 3.4, rafthttp/transport.go,
- * ConnReadTimeout)
+ * How long to wait for the handshake response. It is as generous as etcd's, because peers can be
+ * far apart. (etcd 3.4, rafthttp/transport.go, ConnReadTimeout)
  */
 export const handshakeTimeoutMs = 5_000;
 /** The dial timeout is this plus one election timeout. (etcd 3.4, etcdserver/config.go, peerDialTimeout) */
@@ -51,7 +49,10 @@ const helloBytesMax = 64 * 1024;
 /** Dials one peer URL and performs the handshake. Never rejects. */
 export function dialPeer(options: {
   readonly url: string;
-  /** Called when the hello is sent, because this member may learn more about the peer while it connects. */
+  /**
+   * Builds the hello. It is called only once the socket is connected, so that the hello has the
+   * latest information about the peer.
+   */
   readonly hello: () => Hello;
   readonly clock: Clock;
   readonly dialOptions: DialOptions;
@@ -120,7 +121,7 @@ function openSocket(
   return { socket, upEvent: 'secureConnect' };
 }
 
-/** `measureClockDifference` receives the responder's wall time, which was read between the hello and now. */
+/** Reads the handshake response, and passes the result of the dial to `settle`. */
 function readHelloResponse(
   socket: Socket,
   levelMin: number,
@@ -155,7 +156,10 @@ function readHelloResponse(
   );
 }
 
-/** Reads exactly one frame. The bytes after it are passed on as `rest`, for the next user of the connection. */
+/**
+ * Reads exactly one frame, and then pauses the socket. Any bytes after the frame are passed to
+ * `onFrame` as `rest`.
+ */
 export function readFirstFrame(
   socket: Socket,
   initialBytes: Buffer,

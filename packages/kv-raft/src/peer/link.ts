@@ -32,7 +32,10 @@ export type LinkCloseInfo = {
   readonly reason: string;
 };
 
-/** The frames of the current event-loop iteration, which the corked socket is buffering. */
+/**
+ * The frames sent during the current event-loop iteration, which the corked socket buffers until
+ * they are flushed together.
+ */
 type CorkedBatch = {
   readonly since: number;
   readonly bytesBefore: number;
@@ -49,7 +52,10 @@ export class Link {
   readonly #reader: FrameReader;
   readonly #timer: Timer;
   #lastReceivedAt: number;
-  /** Longer at first, because the first bytes can take a full round trip after the handshake response. */
+  /**
+   * How long the link may be silent. It is longer until the first bytes arrive, which can take a
+   * full round trip after the handshake.
+   */
   #readTimeoutMs: number;
   #lastSentAt: number;
   #corked: CorkedBatch | undefined;
@@ -92,8 +98,8 @@ export class Link {
   }
 
   /**
-   * Sends the frames in one write with all others of this event-loop iteration, because the fixed
-   * cost of a write dominates.
+   * Sends frames. All frames of one event-loop iteration share one socket write, because a write
+   * costs much more than its bytes.
    */
   send(frames: readonly Encoded[]): void {
     if (this.#closed) return;
@@ -166,7 +172,8 @@ export class Link {
     const { clock, pingMs } = this.#options;
     const now = clock.now();
     if (now - this.#lastReceivedAt > this.#readTimeoutMs) {
-      // If this process stalled, data may be waiting in the socket. Let it be read first.
+      // If this process was stalled, unread data may be waiting in the socket. Check again after
+      // pending I/O before closing the link.
       setImmediate(() => {
         if (clock.now() - this.#lastReceivedAt <= this.#readTimeoutMs) return;
         this.#timedOut = this.#destroyReason === undefined;

@@ -1,6 +1,6 @@
-// Maintains the connection to one peer, whichever side dialed it. After a disconnect both sides
-// dial, and if they collide, the connection dialed by the lower ID is kept. A refused dial after a
-// lost connection is taken as proof that the peer's process has exited.
+// Maintains the connection to one peer. After a disconnect both sides dial, and if both succeed,
+// the connection dialed by the lower ID is kept. If the peer closes the connection and the next
+// dial gets ECONNREFUSED, the peer's process is reported as exited.
 import type { Socket } from 'node:net';
 import { backoff, errorMessage } from '@corral/kit';
 import type { Clock, DialOptions, Logger, Prng, Timer } from '@corral/kit';
@@ -28,8 +28,9 @@ export type PeerConnectionOptions = {
   readonly metrics?: PeerMetrics | undefined;
   readonly onFrame: (type: number, payload: Buffer) => void;
   readonly onPartialFrame: () => void;
-  /** The entry level that this member supports. `levelMin` returns the lowest level that the peer must support. */
+  /** This member's `entryLevel`, which says what kinds of log entries it supports. */
   readonly level: number;
+  /** Returns the lowest entry level that the peer must support. */
   readonly levelMin: () => number;
   readonly onStartedBefore: () => void;
   readonly onUp: (level: number) => void;
@@ -40,7 +41,10 @@ export type PeerConnectionOptions = {
 const redialFirstMs = 5;
 const redialMaxMs = 100;
 const clockDifferenceMaxMs = 1_000;
-/** Redial an outdated peer only rarely. Once it is upgraded, it dials this member itself. */
+/**
+ * The redial delay for a peer that runs too old a version. It can be long, because the peer dials
+ * this member once it is upgraded.
+ */
 const outdatedPeerRedialMs = 5_000;
 
 export class PeerConnection {
@@ -52,20 +56,20 @@ export class PeerConnection {
   #link: Link | undefined;
   #dialingSocket: Socket | undefined;
   #lastDialId = 0;
-  /** The dial that the peer abandoned in favor of the current or most recent connection. */
+  /** The ID of the connection attempt that the peer abandoned when both sides last dialed at once. */
   #peerAbandonedDial: number | undefined;
   #redialTimer: Timer | undefined;
   #closed = false;
   #failures = 0;
   #lastLoggedReason = '';
   /**
-   * The peer reset or closed an established connection, and has done the same to every dial since.
-   * If the next dial is refused, the peer's process has exited.
+   * Whether the peer closed the last connection and every dial since, as an exiting process does.
+   * If so, ECONNREFUSED on the next dial proves that it has exited.
    */
   #closedByPeer = false;
-  /** The last connection timed out, and the peer may still be running. */
+  /** Whether the last connection timed out, in which case the peer may still be running. */
   #wentSilent = false;
-  /** Whether the one extra dial without a delay has been used since the last disconnect. */
+  /** Whether the backoff has already been skipped since the last disconnect. It is skipped only once. */
   #hasRedialedImmediately = false;
   #upSince = 0;
   #linkLevel = 0;
@@ -96,7 +100,7 @@ export class PeerConnection {
     return this.#link !== undefined && clock.now() - this.#link.lastReceivedAt > electionTimeoutMs;
   }
 
-  /** Without any URL, this side cannot dial, but the peer can still connect. */
+  /** Updates the peer's URLs. If there are none, this member cannot dial, but the peer can still connect. */
   setAddress({ peerUrls: urls, hasStarted = false }: Omit<PeerAddress, 'id'>): void {
     const previousUrls = this.#urls;
     this.#urls = urls;
@@ -126,8 +130,8 @@ export class PeerConnection {
     }
     const keepsLocalDial =
       this.#dialingSocket !== undefined && !this.#dialingSocket.connecting && self < id;
-    // The hello of an abandoned dial can arrive after the response to this member's dial. The peer
-    // has already closed that connection.
+    // If both sides dialed at once, the peer may have abandoned and closed its own attempt. That
+    // hello can still arrive late, and must not replace the working connection.
     const isAbandonedDial = dial !== undefined && dial === this.#peerAbandonedDial;
     if (keepsLocalDial || isAbandonedDial) {
       respond({ ok: false, reason: 'simultaneous', message: 'both sides dialed at once' });
@@ -136,8 +140,9 @@ export class PeerConnection {
     const abandonedDialField =
       this.#dialingSocket === undefined ? {} : { gaveUp: this.#lastDialId };
     this.#abandonDial();
-    // A peer that dials has lost the old connection, even if it looks open here. Do not redial when
-    // closing it, or the peer would treat that dial as a newer connection too, and so on forever.
+    // If the peer dials, it has lost the old connection, even if that still looks open here. Close
+    // it without redialing. Otherwise the two members would keep replacing each other's connections
+    // forever.
     const oldLink = this.#link;
     this.#link = undefined;
     if (oldLink !== undefined) {
@@ -150,7 +155,10 @@ export class PeerConnection {
     this.#adopt(socket, rest, level);
   }
 
-  /** Closes the connection if the peer's entry level is below the current `levelMin`. */
+  /**
+   * Closes the connection if the peer's version is too old for the cluster (its entry level is
+   * below `levelMin`).
+   */
   closeIfOutdated(): void {
     if (this.#linkLevel < this.#options.levelMin())
       this.#link?.destroy('the peer runs an older version');
@@ -241,12 +249,13 @@ export class PeerConnection {
         this.#nextUrlIndex += 1;
         this.#failures += 1;
         const hasExited = result.kind === 'connection-refused' && this.#closedByPeer;
-        // An exiting process may still accept connections briefly, so a closed dial proves nothing
-        // either way.
+        // An exiting process may briefly accept connections and then close them. So if the peer
+        // closed this dial, it is still unknown whether it has exited.
         const mayBeExiting = this.#closedByPeer && result.kind === 'failed' && result.closedByPeer;
         if (!mayBeExiting) this.#closedByPeer = false;
         if (hasExited) this.#options.onDown('refused');
-        // The silent peer's process has exited or has been replaced.
+        // A peer that was reported as silent and now refuses or closes the dial is not just paused,
+        // so report it as lost.
         const isPeerGone =
           result.kind === 'connection-refused' || (result.kind === 'failed' && result.closedByPeer);
         if (this.#wentSilent && isPeerGone) {
@@ -255,7 +264,7 @@ export class PeerConnection {
         }
         if (result.kind === 'rejected') this.#onRejection(result.response);
         if (result.kind === 'failed') this.#onFailure(url, result.reason);
-        // If the peer was exiting, its listener is closed by now, so an immediate dial will tell.
+        // If the peer was exiting, its listener is closed by now. Redial without a delay to find out.
         if (mayBeExiting && !this.#hasRedialedImmediately) {
           this.#hasRedialedImmediately = true;
           this.#dial();
@@ -265,8 +274,8 @@ export class PeerConnection {
   }
 
   /**
-   * A clock difference matters because keys expire by the leader's clock. (etcd 2.3,
-   * rafthttp/probing_status.go)
+   * Warns if the peer's clock differs from the local one, because keys expire by the leader's
+   * clock. (etcd 2.3, rafthttp/probing_status.go)
    */
   #warnOnClockDifference(differenceMs: number): void {
     if (differenceMs <= clockDifferenceMaxMs) return;

@@ -1,4 +1,5 @@
-// The listeners that peers dial. They are bound first, and served once the member is ready.
+// Binds the listeners for peer connections. They are bound early in startup, and served once the
+// member is ready.
 import { createServer } from 'node:net';
 import type { AddressInfo, Server } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
@@ -7,7 +8,7 @@ import type { ListenAddress } from '@corral/server-kit';
 
 /**
  * Binds the peer addresses, using `tls` for the secure ones, but does not serve them yet. Rejects
- * with the system error.
+ * with Node's error if an address cannot be bound.
  */
 export async function bindPeerListeners(
   addresses: readonly ListenAddress[],

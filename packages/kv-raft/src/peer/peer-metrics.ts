@@ -45,8 +45,8 @@ export class PeerMetrics {
   }
 
   /**
-   * `durationMs` is the time until the operating system accepted the message. For a snapshot, it is
-   * the time until the peer had it on disk.
+   * Records a sent message. `durationMs` is the time until the operating system accepted it, or for
+   * a snapshot, until the peer had it on disk.
    */
   recordSent(type: number, durationMs: number): void {
     if (this.#isMember()) this.#metrics.messagesSent.add(durationMs, this.#getLabels(type));

@@ -39,18 +39,21 @@ import { PeerMetrics } from './peer-metrics.js';
 import type { TrafficMetrics } from './peer-metrics.js';
 import { receiveSnapshot, sendSnapshot } from './snapshot-stream.js';
 
-/** The timeout for a connection's first byte. For HTTP, it covers the connection's single request and response. */
+/**
+ * How long a new connection may take to send its first byte. An HTTP connection must complete its
+ * one request and response in this time.
+ */
 const firstByteTimeoutMs = 10_000;
 /** The timeout for the rest of a hello, once its first bytes have arrived. */
 const helloTimeoutMs = 500;
 /**
- * The limit on connections from IDs that this member does not know. Some are allowed, because its
- * membership may be stale.
+ * The limit on connections from IDs that are not in the member list. Some are allowed, because this
+ * member may not yet know about a newly added one.
  */
 const unknownPeersMax = 32;
 /**
- * The peer port's share of `reservedDescriptors`. It covers members, unknown peers, and connections
- * that have not identified themselves yet.
+ * The limit on all connections to the peer port, including those that have not sent a hello yet. It
+ * must fit within `reservedDescriptors`.
  */
 const connectionsMax = 100;
 
@@ -87,15 +90,15 @@ export class PeerTransport implements Transport {
 
   constructor(options: PeerTransportOptions) {
     this.#options = options;
-    // This server never listens, so Node enforces none of its limits. `#onConnection` sets one
-    // overall timeout instead.
+    // This HTTP server is only handed sockets and never listens, so Node does not enforce its
+    // timeouts. `#onConnection` sets an overall timeout instead.
     this.#http = createHttpServer((request, response) => {
       response.shouldKeepAlive = false;
       options.httpHandler(request, response);
     });
     for (const server of options.servers) {
-      // Track sockets from before the TLS handshake, so that they count toward the limit and close
-      // with the transport.
+      // Track each socket before its TLS handshake, so that unfinished handshakes count toward the
+      // limit and are closed on shutdown.
       server.on('connection', (socket: Socket) => this.#connections.add(socket));
       if (!boundAddress(server).secure) {
         server.on('connection', (socket) => this.#onConnection(socket));
@@ -196,8 +199,8 @@ export class PeerTransport implements Transport {
       onUp: (peerLevel) => events.onPeerUp(id, peerLevel),
       onDown: (reason) => {
         events.onPeerDown(id, reason);
-        // Unknown peers are never dialed, so forget this one unless a newer connection has replaced
-        // the closed one.
+        // A peer that is not in the member list is never redialed, so forget it unless it has
+        // already reconnected.
         queueMicrotask(() => {
           const isAbandoned = this.#isUnknownPeer(id) && !peer.up && this.#peers.get(id) === peer;
           if (isAbandoned) this.#peers.delete(id);
@@ -225,7 +228,7 @@ export class PeerTransport implements Transport {
     if (hostMessage !== undefined) events.onHostMessage(from, hostMessage);
   }
 
-  /** Distinguishes the peer protocol from HTTP by the first byte. */
+  /** Routes a new connection to the peer protocol or to HTTP, depending on its first byte. */
   #onConnection(socket: Socket): void {
     if (this.#closed) {
       discardSocket(socket);
@@ -357,14 +360,14 @@ export class PeerTransport implements Transport {
     return !this.#addresses.has(id);
   }
 
-  /** A member must present a certificate that is also valid for its peer URLs. */
+  /** Rejects a peer whose client certificate is not valid for its peer URLs. */
   #validateCertificate(
     { from }: Hello,
     socket: Socket,
   ): (HelloResponse & { readonly ok: false }) | undefined {
-    // Client certificates are not required without -peer-client-cert-auth.
+    // Without -peer-client-cert-auth, there is no verified client certificate to check.
     if (!(socket instanceof TLSSocket) || !socket.authorized) return undefined;
-    // For an unknown member, only the certificate's key usage can be checked.
+    // An unknown member has no URLs, so only the key usage of its certificate is checked.
     const urls = this.#addresses.get(from) ?? [];
     const problem = checkMemberCertificate(socket.getPeerCertificate(), urls);
     if (problem === undefined) return undefined;
@@ -405,7 +408,7 @@ export class PeerTransport implements Transport {
     });
   }
 
-  /** Logs at most once a minute, because a rejected peer keeps redialing. */
+  /** Logs a rejected handshake at most once a minute, because the peer keeps redialing. */
   #logRejection(hello: Hello, rejection: HelloResponse & { readonly ok: false }): void {
     const now = this.#options.clock.now();
     if (now - this.#lastRejectionLoggedAt < 60_000) return;
@@ -419,11 +422,10 @@ export class PeerTransport implements Transport {
 const serverAuth = '1.3.6.1.5.5.7.3.1';
 
 /**
- * Returns why a certificate cannot belong to the member with these peer URLs, or undefined if it
- * can. The CA only proves that it belongs to the installation, and its names identify the machine.
- * A member uses the same certificate for listening and dialing, so it must allow server
- * authentication and match the host of one URL. If `peerUrls` is empty, the member is unknown and
- * any host is accepted.
+ * Checks that a certificate belongs to the member with these peer URLs, and returns the problem if
+ * not. The CA's signature alone does not identify the machine. A member uses one certificate for
+ * listening and dialing, so it must allow server authentication and match the host of one URL. If
+ * `peerUrls` is empty, any host is accepted.
  */
 function checkMemberCertificate(
   certificate: Pick<PeerCertificate, 'subject' | 'subjectaltname' | 'ext_key_usage'>,

@@ -15,7 +15,7 @@ import type { DialResult } from './handshake.js';
 /** A transfer is aborted if it is idle for this long. */
 const idleTimeoutMs = 30_000;
 
-/** Resolves to true when the follower confirms that the snapshot is on its disk. Never rejects. */
+/** Sends a snapshot, and resolves to true once the follower confirms that it is on disk. Never rejects. */
 export async function sendSnapshot(options: {
   /** Tried in order. */
   readonly urls: readonly string[];
@@ -80,7 +80,7 @@ async function dialAny(
   return undefined;
 }
 
-/** Resolves to true when the complete snapshot is on the local disk. Never rejects. */
+/** Receives a snapshot, and resolves to true once all of it is on disk. Never rejects. */
 export async function receiveSnapshot(options: {
   readonly socket: Socket;
   readonly rest: Buffer;

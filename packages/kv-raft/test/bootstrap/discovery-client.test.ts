@@ -37,7 +37,7 @@ const joinDiscovery = (options: DiscoveryOptions) =>
 
 type Registration = readonly [key: string, value: string];
 
-/** Returns a request handler for a discovery token with the given size and registrations. */
+/** Returns a request handler that imitates a discovery token with the given cluster size and registered members. */
 function fakeToken(size: string, ...registrations: readonly Registration[]) {
   return (request: string): FakeResponse | undefined => {
     if (request.includes('/_config/size')) {

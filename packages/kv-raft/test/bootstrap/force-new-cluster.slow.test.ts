@@ -1,4 +1,5 @@
-// Tests --force-new-cluster, with which one of three members continues alone with all of its data.
+// Tests --force-new-cluster, which turns one member into a single-member cluster that keeps all of
+// its data.
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { poll, seededPrng, systemClock } from '@corral/kit';

@@ -28,7 +28,10 @@ function joinConfig(initialCluster: string, ...args: readonly string[]): ServerC
   return result.config;
 }
 
-/** Starts a fake peer that lists the given members. IDs are sent as JSON numbers, which may exceed 2^53. */
+/**
+ * Starts a fake peer that responds with the given member list. It sends IDs as JSON numbers, which
+ * may exceed 2^53.
+ */
 function startFakePeer(members: (url: string) => readonly object[]): Promise<FakeHttp> {
   const server = startFakeHttp(() => ({
     headers: { 'X-Etcd-Cluster-Id': 'abc' },

@@ -1,5 +1,5 @@
-// Tests bootstrapping from SRV records: how records map to members, and the errors when they do not
-// match.
+// Tests bootstrapping from DNS SRV records: how records map to members, and the errors for records
+// that do not match the configuration.
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { RecordingLog, freePorts, startDns } from '@corral/kit/testing';
@@ -166,7 +166,7 @@ describe('sameAddresses', () => {
     [['http://ghost:1'], ['http://10.0.0.1:1'], false],
     [['http://ghost:1'], ['http://ghost:1'], true],
     [['http://n1.example.com:1'], [], false],
-    // On another machine, localhost is a different host.
+    // localhost never matches an IP address, because it means a different host on each machine.
     [['http://localhost:1'], ['http://127.0.0.1:1'], false],
     [['http://localhost:1'], ['http://localhost:1'], true],
   ])('compares %j with %j as %s', async (a, b, expected) => {

@@ -46,7 +46,7 @@ describe('etcd command line validation', () => {
   it.each([
     [['--listen-peer-urls=http://localhost:2380,http://[::1]:2380,http://0.0.0.0:2381']],
     [['--listen-metrics-urls=https://127.0.0.1:2381', '--auto-tls']],
-    // Without TLS, no cipher is negotiated.
+    // The HTTP/2 cipher requirement does not apply without TLS.
     [[cipherSuitesArg('TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384')]],
     [
       [

@@ -1,4 +1,5 @@
-// etcd-proxy replaces `etcd2 --proxy on`, so their command lines must stay in sync.
+// etcd-proxy replaces `etcd2 --proxy on`, so their flags must stay in sync. Only the defaults of
+// --initial-cluster and --proxy differ.
 import { etcdProxyProgram } from '@corral/proxy';
 import { expect, it } from 'vitest';
 import { etcd2 } from '../../src/config/flags.js';

@@ -1,4 +1,4 @@
-// Tests locking a data directory on a file system that has no room for another file.
+// Tests locking a data directory when the file system cannot create any more files.
 import fs, {
   existsSync,
   mkdirSync,
@@ -19,7 +19,10 @@ import { dataDirOptions } from '../support/storage-helpers.js';
 import { replaceBuiltin } from '../support/replace-builtin.js';
 import { createTestDir } from '../support/test-dir.js';
 
-/** Limits `dir` to its current number of files until the test ends. The test can change the returned `filesMax`. */
+/**
+ * Makes creating a file in `dir` fail with ENOSPC once `dir` has `filesMax` files. The limit starts
+ * at the current count, and the test can change it.
+ */
 function limitFileCount(dir: string): { filesMax: number } {
   const quota = { filesMax: readdirSync(dir, { recursive: true }).length };
   const checkQuota = (): void => {

@@ -1,4 +1,4 @@
-// Tests directory claims under races, and on file systems or kernels that lack a feature.
+// Tests directory locks (claims) under races, and on file systems or kernels that lack a feature.
 import fs, { readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { silentLogger } from '@corral/kit';
@@ -50,7 +50,8 @@ describe('a holder that relies on heartbeats', () => {
     const successor = await startClaimant(dir);
 
     await paused.clock.advance(ms);
-    // `confirm` must not rely on the clock, which may have been paused too.
+    // So far only a heartbeat can have noticed the loss. `confirm` must notice it even if no time
+    // has passed, because the clock may have been paused too.
     expect(paused.lostErrors).toHaveLength(ms === 0 ? 0 : 1);
     expect(() => paused.claim.confirm()).toThrow('another process took over the directory');
     await paused.clock.advance(4_000);

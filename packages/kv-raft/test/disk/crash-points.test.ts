@@ -1,7 +1,8 @@
-// Crashes the machine at each disk operation of a scripted run. After recovery, all acknowledged
-// writes must be present, nothing that was never requested may be, and the member must be able to
-// continue. The script covers creating a member, group commits, a log conflict, new segments, a
-// local snapshot with its purge, a snapshot from the leader, and a clean shutdown.
+// Crashes the machine at each disk operation of a scripted run. Recovery must return all
+// acknowledged writes and nothing that was never written, and the member must be able to continue.
+// The script creates a member, saves batches, overwrites conflicting entries, starts new segments,
+// takes snapshots and purges old files, installs a snapshot from the leader, and shuts down
+// cleanly.
 import { seededPrng } from '@corral/kit';
 import type { HardState } from '@corral/raft';
 import { describe, expect, it } from 'vitest';
@@ -20,7 +21,10 @@ import {
 const lowRetention = { maxWals: 1, maxSnapshots: 2 };
 const longValue = 'x'.repeat(700);
 
-/** The state that a member may have once a step is requested, and must have once it is acknowledged. */
+/**
+ * The expected state after one step of the script. Recovery may return it once the step has
+ * started, and must not return an older one once the step is acknowledged.
+ */
 type Step = {
   readonly log: readonly string[];
   readonly hardState: HardState;

@@ -8,7 +8,7 @@ import { systemError } from '../support/memory-disk.js';
 import { replaceBuiltin } from '../support/replace-builtin.js';
 import { createTestDir } from '../support/test-dir.js';
 
-/** The parent process, which outlives the test. */
+/** The PID of the parent process, which stays alive throughout the test. */
 const livePid = process.ppid;
 const deadPid = 2 ** 22 + 1;
 const takeoverName = `${lockName}.takeover`;
@@ -17,7 +17,7 @@ function readHolder(dir: string): Record<string, unknown> {
   return JSON.parse(readFileSync(join(dir, lockName), 'utf8')) as Record<string, unknown>;
 }
 
-/** Writes the lock that process `pid` would leave to the file `name`. */
+/** Writes a lock file called `name`, as if process `pid` had created it. */
 function writeLockFile(dir: string, name: string, pid: number, overrides: object = {}): void {
   const scratchDir = createTestDir();
   lockDirectory(scratchDir, pid);

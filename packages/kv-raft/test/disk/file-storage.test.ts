@@ -25,7 +25,8 @@ it.each([
   await save(storage, [entries(1, 10, 1)], makeHardState(1, 10));
   for (const index of [2, 4, 6]) await saveSnapshot(storage, { index, term: 1 }, 'state');
   await disk.makeDirectory(`${snapDir}/2.snap.broken`);
-  // Two received snapshots: 7 is superseded before it is installed, while 9 may still be installed.
+  // Write two snapshots without committing them, as if received from the leader. Snapshot 8 below
+  // makes 7 obsolete, while 9 may still be installed.
   for (const index of [7, 9]) {
     await (await storage.createSnapshot({ index, term: 1, voters: ['a1'] })).finish();
   }

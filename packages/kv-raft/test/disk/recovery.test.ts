@@ -1,4 +1,5 @@
-// Tests recovery from damaged files. A torn tail is cleared, and any other corruption is rejected.
+// Tests recovery from damaged files. A torn tail (a partially written last record) is cleared, and
+// any other corruption is rejected.
 import { crc32 } from 'node:zlib';
 import { RecordingLog } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
@@ -24,8 +25,8 @@ import {
 import { lastSegment, findRecords, maxTextBytes, listSegments } from '../support/segments.js';
 
 /**
- * Creates a log of five acknowledged batches in one segment. An `unclean` log has no closing record
- * after the last batch.
+ * Creates a log of five acknowledged batches in one segment. With `unclean`, the member is killed,
+ * so the log lacks the empty record that a clean shutdown appends.
  */
 async function createSmallLog(shutdown: 'clean' | 'unclean' = 'clean'): Promise<MemoryDisk> {
   const { disk, storage } = await openNewStorage({
@@ -69,7 +70,7 @@ describe('a torn tail', () => {
     for (let cutOffset = offset + 1; cutOffset < end; cutOffset += 1) {
       const tornDisk = disk.crash({ kind: 'process' });
       const bytes = Buffer.from(original).fill(0, cutOffset);
-      // If the record itself ends in zeros, it is still complete.
+      // Skip offsets after which the record has only zeros anyway, because it is then still complete.
       if (bytes.equals(original)) continue;
       tornDisk.overwrite(path, bytes);
       const { recovered } = await openStorage(tornDisk);

@@ -1,4 +1,4 @@
-// Tests when a full disk counts as having space again.
+// Tests when `SpaceManager` stops reporting the disk as full.
 import { ManualClock } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { Reserve } from '../../src/disk/reserve.js';

@@ -1,4 +1,5 @@
-// Tests how the replicated state is split into chunks and sections, and which snapshots are unreadable.
+// Tests how a snapshot of the replicated state is split into chunks and sections, and that
+// malformed snapshots are rejected.
 import type { SnapshotInProgress } from '@corral/store';
 import { describe, expect, it, vi } from 'vitest';
 import {

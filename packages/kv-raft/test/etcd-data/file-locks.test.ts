@@ -25,7 +25,7 @@ describe('isListedAsLocked', () => {
       { dev: 42, fdinfo: fdinfo(69), locks: procLocks('00:28') },
       true,
     ],
-    // This happens in a chroot.
+    // A mount is missing from mountinfo in a chroot, for example.
     [
       'finds a lock if the mount is not visible',
       { dev: 0x811, fdinfo: fdinfo(7), locks: procLocks('08:11') },

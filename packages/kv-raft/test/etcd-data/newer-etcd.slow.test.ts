@@ -1,6 +1,6 @@
-// Tests data directories freshly written by etcd 3.5 and later. CORRAL_TEST_ETCDS is a
-// colon-separated list of the etcd binaries to use. UPDATE_GOLDENS=1 records the directories for
-// newer-etcd.test.ts, and oxfmt then formats them.
+// Tests data directories written by real binaries of etcd 3.5 and later. CORRAL_TEST_ETCDS lists
+// the binaries, separated by colons. With UPDATE_GOLDENS=1, the directories are saved as fixtures
+// for newer-etcd.test.ts. Format them with oxfmt afterwards.
 import { join } from 'node:path';
 import { silentLogger, systemClock } from '@corral/kit';
 import { reportNotTested } from '@corral/kit/testing';

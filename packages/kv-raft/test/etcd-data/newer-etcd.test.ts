@@ -24,8 +24,8 @@ it.each(recordedReleases)('reads the same data that a real etcd %s served', asyn
 });
 
 /**
- * Creates a data directory as etcd 3.8 eventually leaves it, with no .snap files and the start of
- * the log purged.
+ * Imitates the data directory of a long-running etcd 3.8: it has no .snap files, and the start of
+ * its log is purged.
  */
 function createDirWithoutSnapFiles(clusterVersion: string): string {
   const dataDir = createTestDir();
@@ -41,7 +41,7 @@ function createDirWithoutSnapFiles(clusterVersion: string): string {
 it.each([
   ['3.8.0', 'E_ETCD_VERSION', /was written by etcd 3\.8, which is too new/],
   ['4.0.0', 'E_ETCD_VERSION', /was written by etcd 4\.0, which is too new/],
-  // A cluster keeps its version until its last member is upgraded.
+  // A member that already runs 3.8 still stores version 3.7 until its whole cluster is upgraded.
   ['3.7.0', 'E_ETCD_DAMAGED', /a log file is missing .* already upgraded to etcd 3\.8/],
   ['3.6.0', 'E_ETCD_DAMAGED', /a log file is missing .* or a backup$/],
 ])(

@@ -27,12 +27,12 @@ import { cleanEnvironment, hasEtcd, hasEtcdctl, startEtcd } from '../support/pro
 const seed = Number(process.env['FUZZ_SEED'] ?? randomPrng().below(2 ** 31));
 const randomRequestCount = 600;
 
-/** Keeps etcd from committing to its database on its own during the test. */
+/** Delays etcd's periodic database commit beyond the end of the test, so recent writes are only in its log. */
 const delayedCommitArgs = ['--backend-batch-interval', '1h'];
 
 /**
- * Normalizes the order of nodes. Corral replaces invalid UTF-8 with U+FFFD, which changes their
- * position in a sorted listing.
+ * Re-sorts the nodes of a tree for comparison. Corral replaces invalid UTF-8 with U+FFFD, so it can
+ * list such keys in a different order than etcd.
  */
 function normalizeOrder(tree: V2Node): unknown {
   return JSON.parse(JSON.stringify(tree), (name, value: unknown) => {

@@ -1,5 +1,5 @@
-// Tests two concurrent restores into one directory, where the other restore gets there first while
-// this one is reading the snapshot.
+// Tests a race between two restores into one directory. The other restore starts writing while this
+// one is still reading the snapshot.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { ManualClock, RecordingLog } from '@corral/kit/testing';

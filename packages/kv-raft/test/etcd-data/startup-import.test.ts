@@ -27,7 +27,7 @@ import { createTestDir } from '../support/test-dir.js';
 
 const stopOptions = { graceMs: 0 };
 
-/** Writes the data directory of one member of a cluster of `count`, each with a name and a peer URL. */
+/** Writes the data directory of the first member of an etcd cluster with `count` members. */
 function writeEtcdDataDir(dataDir: string, count: number): void {
   const writer = new EtcdLogWriter({ memberId: 1n, version: 3 });
   const ids = Array.from({ length: count }, (_, i) => BigInt(i + 1));
@@ -58,7 +58,7 @@ describe('importing the data of a real etcd 3.4', () => {
     const newKey = await get(second.clientUrls[0]!, '/v2/keys/new');
     await second.stop(stopOptions);
     const checksumsAfter = checksums(dataDir);
-    // Deleting the original directory must not cause a fresh start.
+    // The member must keep using the imported copy after the original is deleted.
     rmSync(dataDir, { recursive: true });
     const third = await startWithDataDir(dataDir, [], log);
     await third.stop(stopOptions);

@@ -7,7 +7,7 @@ export type FuzzResponse = {
   readonly status: number;
   readonly index: string | undefined;
   readonly type: string | undefined;
-  /** Undefined for a watch, of which only the head is read. */
+  /** The response body. It is undefined for a watch, of which only the headers are read. */
   readonly body: string | undefined;
 };
 
@@ -66,7 +66,7 @@ export class Connection implements Disposable {
   }
 }
 
-/** Returns undefined if the responses are equivalent. */
+/** Describes how two responses differ, or returns undefined if they are equivalent. */
 export function describeDifference(
   spec: RawRequest,
   ours: FuzzResponse,
@@ -86,8 +86,8 @@ export function describeDifference(
 }
 
 /**
- * For /v2/keys, compares everything that is deterministic. For other paths, compares at most the
- * status and content type.
+ * Reduces a response to the parts that are compared. For /v2/keys, that is everything
+ * deterministic. For other paths, it is at most the status and content type.
  */
 function toComparable(spec: RawRequest, { status, index, type, body }: FuzzResponse): unknown {
   if (!spec.path.startsWith('/v2/keys')) {
@@ -98,7 +98,7 @@ function toComparable(spec: RawRequest, { status, index, type, body }: FuzzRespo
   return { status, index, type, body: masked.includes('"nodes":') ? sortNodes(masked) : masked };
 }
 
-/** Without `sorted`, etcd lists nodes in hash order. */
+/** Sorts the nodes of a listing, because etcd returns them in hash order unless `sorted` is set. */
 function sortNodes(listing: string): unknown {
   return JSON.parse(listing, (name, value: unknown) => {
     return name === 'nodes' && Array.isArray(value)
@@ -110,7 +110,7 @@ function sortNodes(listing: string): unknown {
 function maskVariableParts(body: string): string {
   return (
     body
-      // In a redirect, Corral has decoded invalid UTF-8 to U+FFFD.
+      // In a redirect URL, Corral has replaced the invalid byte %FF with U+FFFD, and etcd has not.
       .replaceAll('%EF%BF%BD', '%FF')
       .replace(/"expiration":"[^"]*"/g, '"expiration":"*"')
       .replace(/"ttl":-?\d+/g, '"ttl":"*"')

@@ -1,7 +1,7 @@
-// Generates random, mostly plausible requests that Corral and etcd should handle identically,
-// varying the method, path, parameters, encoding, size and headers. It avoids intended differences
-// (";" between pairs, a TTL beyond 64 bits, names that differ only in invalid UTF-8), membership
-// changes, and TTLs that would expire during the run.
+// Generates random, mostly plausible requests that Corral and etcd should handle identically. It
+// varies the method, path, parameters, encoding, size and headers.
+// It avoids membership changes, TTLs that would expire during the run, and the known differences:
+// ";" as a separator, TTLs beyond 64 bits, and names that differ only in invalid UTF-8.
 import type { Prng } from '@corral/kit';
 import type { RawRequest } from '../support/exchange.js';
 import { formType } from '../support/exchange.js';
@@ -124,8 +124,8 @@ const headers: readonly (readonly [string, string])[] = [
 ];
 
 /**
- * Returns the requests that delete everything that random requests may have created. `listedKeys`
- * are the keys that the store lists.
+ * Returns DELETE requests for all keys that random requests may have created. `listedKeys` are the
+ * keys in a listing of the store.
  */
 export function cleanupRequests(listedKeys: readonly string[]): readonly RawRequest[] {
   const paths = [
@@ -138,7 +138,7 @@ export function cleanupRequests(listedKeys: readonly string[]): readonly RawRequ
   }));
 }
 
-/** `index` is a recent store index, for use in conditions. */
+/** Generates one request. `index` is a recent store index, for use in `prevIndex` conditions. */
 export function randomRequest(prng: Prng, index: number): RawRequest {
   const method = prng.below(25) === 0 ? pick(prng, rareMethods) : pick(prng, methods);
   const query = prng.below(3) === 0 ? '' : `?${randomPairs(prng, index)}`;

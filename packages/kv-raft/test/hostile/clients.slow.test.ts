@@ -1,6 +1,6 @@
-// Thousands of hostile clients against a cluster of three processes. Other clients must still be
-// served, memory must stay bounded, and the leader must not change. HOSTILE_CLIENTS sets their
-// number, up to the file descriptor limit. The default suits routine runs.
+// Runs thousands of hostile clients against a cluster of three processes. Other clients must still
+// be served, memory must stay bounded, and the leader must not change. Set HOSTILE_CLIENTS to use
+// more clients than the default, up to the file descriptor limit.
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
@@ -14,7 +14,8 @@ const descriptorLimit = (await collectProcessMetrics()).get('process_max_fds') ?
 const clientCount = Math.min(requestedClients, descriptorLimit - 500);
 
 console.log(`hostile clients: ${clientCount} (HOSTILE_CLIENTS; ${descriptorLimit} descriptors)`);
-// Long timeouts, because a busy machine may stall the leader for a second regardless of these clients.
+// Use long Raft timeouts, so that a stall on a busy machine does not cause an election that the
+// test would blame on the clients.
 const longTimeoutArgs = ['-heartbeat-interval', '500', '-election-timeout', '10000'];
 const { plan } = sharedCluster(...longTimeoutArgs);
 

@@ -1,4 +1,4 @@
-// Tests the proposals that a member makes on its own, and their timing. The fixture applies them
+// Tests the commands that a member proposes on its own, and their timing. The fixture applies them
 // directly, without a cluster.
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import type { Command } from '@corral/store';
@@ -24,7 +24,7 @@ type Proposal = {
 const timedOut: ProposalOutcome = { ok: false, failure: 'E_RAFT_TIMEOUT' };
 const localClientUrls = ['http://b:2379', 'http://a:2379'];
 
-/** Member a1 of a cluster with b2. Its log contains only the bootstrap entries. */
+/** Runs `Housekeeping` for member a1 in a cluster of a1 and b2. The log starts with only the bootstrap entries. */
 class Fixture {
   readonly clock = new ManualClock();
   readonly log = new RecordingLog();
@@ -53,7 +53,7 @@ class Fixture {
     this.applier.apply({ index: this.#index, term: 2, kind: 'command', data, change: undefined });
   }
 
-  /** Applies a publish command from b2. */
+  /** Simulates the peer b2 publishing its version and client URLs. */
   publishPeer(version: string, clientUrls: readonly string[] = []): void {
     const capabilities = { level: entryLevel.learners, version };
     this.apply(publishCommand({ id: 'b2', name: 'two', clientUrls, capabilities }));

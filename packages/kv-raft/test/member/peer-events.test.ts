@@ -1,5 +1,5 @@
-// Tests the peer events that a member passes to its transport and its core, and the messages that
-// it sends to peers.
+// Tests what a member tells its transport and its Raft core about peers, and when it forwards
+// requests to the leader.
 import { describe, expect, it } from 'vitest';
 import { encodeRequest } from '../../src/disk/request-codec.js';
 import { entryLevel } from '../../src/disk/entry-level.js';

@@ -1,5 +1,5 @@
-// Tests what a member concludes from its connections: which peers are up, which have exited, and
-// when to hold an election.
+// Tests how a member reacts to its peer connections: detecting that a peer is down or has exited,
+// and starting an election early.
 import { expect, it } from 'vitest';
 import { startCluster, runEventLoop } from '../support/test-cluster.js';
 

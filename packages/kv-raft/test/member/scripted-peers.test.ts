@@ -86,7 +86,7 @@ describe('a client request', () => {
       }
 
       const isTestWrite = (data: Uint8Array): boolean => String(data).includes('/1/key');
-      // Collect the messages sent to another leader, or the log indexes if this member leads.
+      // A submission is a message to the new leader, or a log entry if this member became the leader.
       const submissions = member.sent.flatMap<unknown>((message) => {
         if (message.kind === 'propose') return message.commands.some(isTestWrite) ? [message] : [];
         const entries = message.kind === 'append' ? message.entries : [];
@@ -290,7 +290,8 @@ describe('leadership', () => {
     await member.clock.advance(10);
     await member.becomeLeader();
     await member.receive({ ...appendAck, term: 6, index: 4 });
-    // The leader's first entry is followed by the cluster version and its published name.
+    // Both followers acknowledge the entire log, including the cluster version and the leader's
+    // name (entries 5 and 6).
     for (const from of ['b2', 'c3'])
       await member.receive({ ...appendAck, term: 6, index: 6, from });
     member.takeSent('timeoutNow');
@@ -372,7 +373,7 @@ describe('a starting member', () => {
 });
 
 describe('a snapshot from the leader', () => {
-  /** The snapshot contains the bootstrap members except for c3, and v3 data. */
+  /** Installs a snapshot in which c3 has been removed and v3 data has been written. */
   async function installLeaderSnapshot(member: MemberHarness): Promise<void> {
     const source = new Applier(noopListener, { v3: new Counter() });
     for (const entry of [...bootstrapEntries, counterEntry(4), removalEntry(5, 'c3')])

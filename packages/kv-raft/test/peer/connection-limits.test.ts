@@ -62,7 +62,7 @@ describe('idle connections', () => {
     await a.events.until('up b');
     const silent = await Promise.all(Array.from({ length: 150 }, () => dialRaw(a.port)));
 
-    // The limit of 100 leaves room for 99 besides the member.
+    // The member takes one of the 100 allowed connections, so 51 of the 150 idle ones must be closed.
     await Promise.all(silent.slice(0, 51).map(({ closed }) => closed));
     const secondMember = await sendHello(a.port, 'c');
 

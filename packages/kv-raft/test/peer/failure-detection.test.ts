@@ -1,5 +1,6 @@
-// Quick failover treats a peer as dead in exactly one case: the peer reset or closed an established
-// connection, and the next dial is refused. Nothing else counts as evidence.
+// Tests how the transport detects that a peer's process has exited, which triggers an early
+// election. The only accepted evidence is that the peer closes an established connection, and the
+// next dial gets ECONNREFUSED.
 import { poll, systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import { ManualClock } from '@corral/kit/testing';
@@ -39,7 +40,7 @@ async function waitForFailedDials(a: RealPeer, count: number): Promise<void> {
   });
 }
 
-/** Waits until the connection is older than 100 ms. A younger one is not redialed immediately when it closes. */
+/** Waits until the connection is older than 100 ms, because a younger one is redialed only after a backoff. */
 async function waitPastRedialBackoff(): Promise<void> {
   const start = systemClock.now();
   await poll(() => (systemClock.now() - start > 110 ? true : undefined), {

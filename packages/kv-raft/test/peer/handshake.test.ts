@@ -94,8 +94,8 @@ describe('the clock check in an outgoing handshake', () => {
   const warning = 'the clocks of two members differ: keys may expire early or late';
 
   /**
-   * Responds to a hello after `delayMs`, with a wall time that is read halfway through the delay
-   * and shifted by `offsetMs`. Returns the log lines.
+   * Dials a fake peer that responds after `delayMs` and whose clock is off by `offsetMs`. Returns
+   * the dialer's log lines.
    */
   async function collectWarnings(options: {
     delayMs: number;

@@ -114,7 +114,7 @@ export function describeTransport(name: string, makeTransports: MakeTransports):
       const [a, b] = await startPair();
 
       a.transport.setPeers([]);
-      // Check immediately, because b still redials, and may be accepted as an unknown peer.
+      // Check immediately, because b will redial, and a may then accept it as an unknown peer.
       const isConnected = a.transport.connected('b');
       await b.events.until('down a lost');
 

@@ -74,7 +74,7 @@ describe('a backup of one of three members', () => {
       originalIds.push(...(await listMemberIds(url)));
       for (let i = 0; i < 20; i += 1) await sendForm(url, 'PUT', `/v2/keys/k${i}`, 'value=v');
       for (const [i, name] of ['log', 'snapshot'].entries()) {
-        // Applied entries may not all be on disk until the member has stopped.
+        // Wait until this member has applied all writes, then stop it so that they are all on disk.
         await get(plan[i]!.url, '/v2/keys/k19?quorum=true');
         members[i]!.child.kill('SIGTERM');
         await members[i]!.waitForExit();

@@ -1,5 +1,5 @@
-// Runs `spawnEtcd` as a process. One server, configured by a file, is shared by the first group of
-// tests.
+// Runs the etcd binary as a process. The first group of tests shares one server, which is
+// configured by a file.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { freePorts } from '@corral/kit/testing';

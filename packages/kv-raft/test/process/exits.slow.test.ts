@@ -189,8 +189,7 @@ describe('etcd2 shutdown', () => {
     ])('exits with %d and logs that its data directory must be removed', async (code, name) => {
       const { url } = plan.find((member) => member.name === name)!;
       const removedMember = members.get(name)!;
-      // Ask the member itself. It knows its name once it has published it, but the others learn it
-      // slightly later.
+      // Look up the ID on the member itself, because the other members may not know its name yet.
       const memberList = await listMembers(url);
       const id = memberList.find((member) => member.name === name)!.id;
 

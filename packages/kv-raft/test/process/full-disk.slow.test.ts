@@ -1,5 +1,5 @@
-// Tests real full disks with different write behavior. ext4 writes in place, Btrfs needs new space
-// for every write, and with compression a file of zeros reserves no space.
+// Tests members on real file systems that are full. ext4 overwrites in place, while Btrfs needs new
+// space for every write. With compression, a reserve file of zeros would hold no space.
 import { spawn, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { closeSync, openSync, readdirSync, rmSync, writeSync } from 'node:fs';
@@ -46,7 +46,7 @@ async function mountDisk(directory: string, fsType: string, options: string): Pr
   };
 }
 
-/** Whether this file system type cannot be mounted here. If so, prints the reason. */
+/** Whether this machine cannot mount a file system of this type. If so, prints the reason. */
 function isUnavailable(fsType: string): boolean {
   const isRoot = process.getuid?.() === 0;
   const script = `command -v mkfs.${fsType} && grep -qw ${fsType} /proc/filesystems && mount -t tmpfs x /mnt`;
@@ -79,8 +79,8 @@ function freeSpace(dir: string): void {
   }
 }
 
-// The cases run concurrently, each on its own address, because they mostly wait for the next space
-// check.
+// The cases mostly wait for the member to recheck the free space, so they run concurrently, each on
+// its own loopback address.
 describe.each([
   ['btrfs', '', `${loopbackPrefix}.1`],
   ['btrfs', ',compress-force=zstd', `${loopbackPrefix}.2`],

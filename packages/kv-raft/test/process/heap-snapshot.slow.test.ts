@@ -1,5 +1,5 @@
-// A heap snapshot holds the whole heap of its process. The member runs as a separate process
-// because the test runner's heap is large.
+// Tests heap snapshots. The member runs in its own process, because a snapshot includes the whole
+// heap, and the test runner's is large.
 import { expect, it } from 'vitest';
 import { planCluster, spawnEtcd2 } from '../support/etcd2.js';
 import { get } from '../support/exchange.js';

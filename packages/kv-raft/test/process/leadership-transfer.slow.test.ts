@@ -1,5 +1,5 @@
-// Sends SIGTERM to the leader of a three-member cluster. Leadership is transferred, and with quick
-// failover no client notices.
+// Sends SIGTERM to the leader of a three-member cluster. It must transfer leadership, and with
+// --failover=quick no client request may fail.
 import { describe, expect, it } from 'vitest';
 import { EtcdClient } from '@corral/etcd-client';
 import { poll, systemClock } from '@corral/kit';

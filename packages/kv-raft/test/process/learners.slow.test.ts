@@ -30,7 +30,7 @@ function connectClient({ url }: ClusterMember): V3Client {
   return client;
 }
 
-/** Returns the outcome of each step, by name. */
+/** Adds a learner, sends it requests, and promotes it. Returns the outcome of each step, by name. */
 async function runScenario(start: StartServer): Promise<Readonly<Record<string, unknown>>> {
   const directory = await temporaryDirectory();
   onTestFinished(() => directory[Symbol.asyncDispose]());

@@ -1,4 +1,4 @@
-// Runs the etcd2 of release 697853d and the current one in turn on the same data.
+// Runs etcd2 from Corral release 697853d and from the current source alternately on the same data.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
@@ -18,7 +18,7 @@ const releaseArchive = join(
   '../../../../e2e/corpus/released/697853d-etcd2.mjs.gz',
 );
 
-/** Unpacks the released program into a temporary directory, and plans a member there. */
+/** Unpacks the old release's etcd2 into a temporary directory, and configures a member there. */
 async function prepare(): Promise<{ dir: string; releasedProgram: string; member: ClusterMember }> {
   const dir = createTestDir();
   const releasedProgram = join(dir, 'etcd2.mjs');

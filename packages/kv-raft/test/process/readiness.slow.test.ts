@@ -1,5 +1,5 @@
 // Tests what a member guarantees when it reports ready. As in real etcd, it has a leader and has
-// applied everything that the cluster had committed, including its own name.
+// applied everything that the cluster had committed, including the entry that publishes its name.
 import { join } from 'node:path';
 import { poll, systemClock } from '@corral/kit';
 import { freePorts } from '@corral/kit/testing';

@@ -14,8 +14,8 @@ import { cleanEnvironment, stopChild, hasEtcdctl } from '../support/programs.js'
 const clientsDir = join(import.meta.dirname, '../clients');
 const roundsPerRun = 20;
 /**
- * Each write in the shell script starts etcdctl. Corral's etcdctl starts Node, which is slower, so
- * it runs fewer rounds.
+ * Rounds for the shell script, which starts etcdctl for each write. Corral's etcdctl gets fewer,
+ * because Node starts more slowly.
  */
 const [realEtcdctlRounds, corralEtcdctlRounds] = [20, 4];
 const timeoutMs = 150_000;

@@ -150,8 +150,8 @@ describe.runIf(hasEtcd)('a real etcd proxy', () => {
         },
         { what: 'the proxy', timeoutMs: 20_000, clock: systemClock },
       );
-      // The real proxy withholds response headers until there is a body, so watch from an index
-      // instead of waiting for them.
+      // etcd's proxy sends no response headers before the first event, so the test cannot tell when
+      // the watch is established. Watching from an index avoids that race.
       const { headers } = await get(url, '/v2/keys?quorum=true');
       const nextIndex = Number(headers['x-etcd-index']) + 1;
       const watchResult = get(url, `/v2/keys/p?wait=true&waitIndex=${nextIndex}`);

@@ -134,7 +134,8 @@ describe('seeding a new cluster', () => {
     await source.stop({ graceMs: 0 });
     const members = await planCluster(directory.path, ['x', 'y', 'z']);
 
-    // A restored member and members that use --initial-data must form one cluster.
+    // Restore the first member, and let the others load the backup through --initial-data. They
+    // must still form one cluster.
     await restore(backupDir, members.slice(0, 1), members);
     await using cluster = await startAll(members, '--initial-data', backupDir);
 
@@ -181,7 +182,7 @@ describe('seeding a new cluster', () => {
       await writeForEtcd(join(directory.path, 'copy'), laterDir, { ...deps, clock });
 
       using client = new V3Client(etcd.url);
-      // Directories are not imported, so a key inherits its directory's expiration.
+      // `etcdctl import` ignores directory TTLs, so the export gives a key its directory's expiration.
       expect(readFileSync(path, 'utf8')).toMatch(
         /"lease":\{.*"below":\{"Value":"x","ExpireTime":"2/,
       );

@@ -1,5 +1,5 @@
-// Runs two member processes on one data directory. Containers that share a volume cannot see each
-// other's processes, and their PIDs may collide.
+// Runs several member processes on one data directory. The lock must also work between containers
+// that share a volume, which cannot see each other's processes and may have the same PIDs.
 import { spawn, spawnSync } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -42,7 +42,10 @@ function spawnIsolated(args: readonly string[]): IsolatedProcess {
   return { child, log: () => log, [Symbol.asyncDispose]: () => stopChild(child, 'SIGKILL') };
 }
 
-/** Plans single-member clusters that share one data directory but use different ports. */
+/**
+ * Returns the configurations of `count` single-member clusters that share one data directory but
+ * use different ports.
+ */
 async function planRivals(directory: string, count: number): Promise<readonly ClusterMember[]> {
   const names = Array.from({ length: count }, (_, i) => `rival${i}`);
   const plans = await planCluster(directory, names);

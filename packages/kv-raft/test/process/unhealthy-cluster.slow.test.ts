@@ -13,7 +13,7 @@ import { cleanEnvironment, stopChild, hasEtcd } from '../support/programs.js';
 import { V3Client } from '../support/v3-client.js';
 
 const corralEtcd = join(import.meta.dirname, '../../bin/etcd.js');
-/** Longer than the election timeout. */
+/** How long a member stays paused. It is longer than the election timeout. */
 const pauseMs = 2_500;
 const pollOptions = { timeoutMs: 30_000, clock: systemClock };
 
@@ -49,8 +49,9 @@ function outcomeOf(request: Promise<unknown>): Promise<string> {
 let probeCount = 0;
 
 /**
- * Adds an unreachable learner and removes it again. Each call uses a new address, because members
- * added with the same address within one second get the same ID.
+ * Tests whether the cluster accepts membership changes, by adding an unreachable learner and
+ * removing it again. Each call uses a new address, because the same address yields the same member
+ * ID within one second.
  */
 async function probeMembershipChange(client: V3Client): Promise<string> {
   probeCount += 1;
@@ -82,8 +83,8 @@ function waitForProbeOutcome(client: V3Client, expected: string): Promise<true> 
 }
 
 /**
- * Waits until the survivors have noticed the loss and have a leader, since the stopped member may
- * have been the leader.
+ * Waits until the remaining members have noticed that one is down, and accept writes again. They
+ * may have to elect a new leader first.
  */
 async function waitUntilUnhealthy(client: V3Client): Promise<void> {
   await waitForProbeOutcome(client, 'unhealthy cluster');

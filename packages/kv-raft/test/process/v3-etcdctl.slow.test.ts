@@ -52,7 +52,7 @@ describe.runIf(hasEtcdctl)('etcdctl 3.4', () => {
     const userLists: unknown[] = [];
     for (const client of clients) {
       const { token } = await client.call('authenticate', { name: 'root', password });
-      // Some members may not have seen the token yet.
+      // Use the token on every member right away, including those that may not have heard of it yet.
       const lists = await Promise.all(
         clients.map((peerClient) => peerClient.call('userList', {}, { token })),
       );

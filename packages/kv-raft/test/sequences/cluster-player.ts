@@ -1,7 +1,9 @@
-// Plays sequences on a three-member cluster, each starting in the state that the previous one left.
-// Member "a" is the initial leader. Requests go to it unless they name another member with $urlb or
-// $urlc, because etcd drops a change from another member while its leader is still applying the
-// previous one. $ida and $peera are a member's ID and peer URL, and $new is the member that was
+// Plays request sequences on a three-member cluster. Each sequence starts in the state that the
+// previous one left.
+// Requests go to member "a", the initial leader, unless they start with $urlb or $urlc. This is
+// because etcd drops a membership change from a follower while its leader is still applying the
+// previous one.
+// $ida and $peera stand for the ID and peer URL of "a", and $new for the ID of the member that was
 // added last.
 import { exchange, get, listMembers } from '../support/exchange.js';
 import type { RawResponse, ListedMember } from '../support/exchange.js';
@@ -52,7 +54,8 @@ export class ClusterPlayer {
     if (method === 'POST' && response.status === 201) {
       this.#placeholders.set('$new', (JSON.parse(response.body) as ListedMember).id);
     }
-    // etcd responds before its Raft counts a change as applied, and drops the next one if it comes before that.
+    // Wait with a quorum read. etcd responds to a membership change before Raft has marked it as
+    // applied, and drops the next change if it arrives too early.
     if (method !== 'GET' && path.startsWith('/v2/members') && response.status < 300) {
       await get(this.#url, '/v2/keys/?quorum=true');
     }
@@ -69,8 +72,8 @@ export class ClusterPlayer {
   }
 
   /**
-   * Restores the placeholders and sorts the members, because etcd orders them by ID and IDs differ
-   * on every run.
+   * Replaces actual values with their placeholders. Also sorts the members, because etcd orders
+   * them by ID and IDs differ on every run.
    */
   #formatBody({ body }: RawResponse): string {
     let formatted = body.trimEnd();

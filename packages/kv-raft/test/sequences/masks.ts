@@ -32,7 +32,10 @@ const omittedHeaders = new Set([
   'x-raft-term',
 ]);
 
-/** Formats a head as, for example, "201 json cluster index=+1 raft", followed by other headers as name=value. */
+/**
+ * Summarizes the status and headers, for example as "201 json cluster index=+1 raft". Uncommon
+ * headers follow as name=value.
+ */
 export function formatHead({ status, headers }: Omit<RawResponse, 'body'>, scope: Scope): string {
   const fields = [String(status)];
   const type = headers['content-type'];
@@ -53,7 +56,8 @@ export function formatHead({ status, headers }: Omit<RawResponse, 'body'>, scope
 /** Formats a body as one line. */
 export function formatBody(body: string, scope: Scope): string {
   const masked = body
-    // Collapse long runs first, so that the other patterns scan a few bytes instead of two million.
+    // Collapse long runs of one character first, so that the other patterns do not have to scan
+    // megabytes.
     .replace(/(.)\1{199,}/g, (run) => `{${run[0] ?? ''}*${run.length}}`)
     .replace(/"expiration":"[^"]*"/g, '"expiration":"*"')
     .replace(/"ttl":(-?\d+)/g, (_all, ttl: string) => `"ttl":${roundTtl(Number(ttl))}`)
@@ -87,14 +91,17 @@ function insertPlaceholders(text: string, scope: Scope): string {
     .replaceAll(scope.peerUrl, '$peer');
 }
 
-/** A number that is far from this sequence's indexes is left as is. */
+/** Formats an index as an offset from `baseIndex`. A number that is far from it is left unchanged. */
 function toRelativeIndex(text: string, baseIndex: number): string {
   const value = Number(text);
   if (Math.abs(value - baseIndex) > 1_050) return text;
   return value < baseIndex ? `-${baseIndex - value}` : `+${value - baseIndex}`;
 }
 
-/** Rounds, because some seconds have passed since the TTL was set. */
+/**
+ * Rounds a TTL up to a multiple of 100, so that the seconds that have passed since it was set do
+ * not affect the recording.
+ */
 function roundTtl(ttl: number): string {
   return ttl < 100 ? '*' : String(Math.ceil(ttl / 100) * 100);
 }

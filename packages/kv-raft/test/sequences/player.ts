@@ -27,7 +27,7 @@ export class Player {
     this.#member = member;
   }
 
-  /** `url` must be a fresh single-member cluster. Some history is written to it first. */
+  /** Creates a player for the fresh single-member cluster at `url`, and writes some history to it first. */
   static async connect(url: string, { writes = warmUpWrites } = {}): Promise<Player> {
     const memberList = JSON.parse((await get(url, '/v2/members')).body) as {
       readonly members: readonly [{ readonly id: string; readonly peerURLs: readonly [string] }];

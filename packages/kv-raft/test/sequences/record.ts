@@ -3,7 +3,10 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { parseSequences, renderSequences } from './sequence.js';
 import type { Sequence, Step } from './sequence.js';
 
-/** With UPDATE_GOLDENS=1, marked steps are recorded from Corral, and all others from etcd if it is installed. */
+/**
+ * Whether to re-record the expected responses (UPDATE_GOLDENS=1). Steps marked with `~` are
+ * recorded from Corral, and all others from etcd if it is installed.
+ */
 export const isRecording = process.env['UPDATE_GOLDENS'] === '1';
 
 /** Replaces the responses of the selected steps with those in `actual`. The other steps stay unchanged. */

@@ -25,7 +25,7 @@
 //   {a*3000}          3,000 times the character a
 
 export type Step = {
-  /** The `~` marks, the request line and its headers. */
+  /** The lines of the request: any `~` notes, the `>` request line, and its `+` headers. */
   readonly request: readonly string[];
   readonly response: readonly string[];
 };
@@ -55,7 +55,7 @@ export function isMarked(step: Step): boolean {
   return step.request.some((line) => line.startsWith('~ '));
 }
 
-/** Returns the same sequence with other responses. */
+/** Returns a copy of the sequence with its responses replaced. */
 export function withResponses(
   sequence: Sequence,
   responses: readonly (readonly string[])[],

@@ -1,6 +1,6 @@
-// A small state machine that replaces the v3 one in tests. A type 1 command adds its first byte to
-// the total, and a type 2 command does so in that many steps. It also records the entries' terms,
-// which it can only learn from the log.
+// A small state machine that replaces the v3 one in tests. `addCommand(n)` adds n to a total, and
+// `slowAddCommand(n)` does the same in n steps. It also records the terms of the entries that it
+// applies.
 import type { Entry } from '@corral/raft';
 import type { SnapshotInProgress } from '@corral/store';
 import { LongCommand } from '../../src/member/state/machine.js';
@@ -46,7 +46,7 @@ export class Counter implements Machine {
     return this.#add(amount, term);
   }
 
-  /** Produces one byte per chunk. */
+  /** Emits the snapshot one byte per chunk. */
   beginSnapshot(): SnapshotInProgress {
     let rest: Buffer = Buffer.from(JSON.stringify(this.content));
     return {

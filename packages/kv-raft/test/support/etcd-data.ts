@@ -22,7 +22,10 @@ export function startWithDataDir(
 
 export type V2State = {
   readonly index: number;
-  /** All keys, without their constantly changing TTLs, and with expiration times truncated to seconds. */
+  /**
+   * All keys in a comparable form: without TTLs, which count down, and with expiration times
+   * truncated to seconds.
+   */
   readonly tree: V2Node;
 };
 
@@ -34,7 +37,7 @@ export async function readV2State(url: string): Promise<V2State> {
 }
 
 /**
- * Performs every kind of write, including `rounds` * 10 simple sets. Also creates users, roles and
+ * Fills a server with v2 test data: every kind of write, `rounds` * 10 plain sets, users, roles and
  * a key that expires.
  */
 export async function writeV2Data(url: string, rounds: number): Promise<void> {

@@ -57,7 +57,10 @@ export function memberChange(type: number, id: bigint, peerUrl = '', extraJson =
 
 export type LogEntry = { readonly type?: number; readonly data: Buffer };
 
-/** Writes a sequence of WAL files. Version 3 pads records to 8 bytes, and preallocates space after them. */
+/**
+ * Builds etcd's WAL files. With `version` 3, records are padded to 8 bytes and each file ends with
+ * preallocated space.
+ */
 export class EtcdLogWriter {
   readonly files = new Map<string, Buffer>();
   readonly #padded: boolean;

@@ -68,8 +68,8 @@ export function spawnEtcd2(
 }
 
 /**
- * Groups resources for `await using`, so that they are disposed of before those declared earlier,
- * such as their directory.
+ * Combines resources into one for `await using`. Declare it after their temporary directory, so
+ * that they are disposed of first.
  */
 export function disposeAll(resources: readonly AsyncDisposable[]): AsyncDisposable {
   return {
@@ -80,7 +80,7 @@ export function disposeAll(resources: readonly AsyncDisposable[]): AsyncDisposab
 }
 
 export type SharedCluster = {
-  /** Contains each member's data directory, named after the member. */
+  /** The parent of the members' data directories, which are named after the members. */
   dir: string;
   readonly plan: ClusterMember[];
   readonly processes: Etcd2[];

@@ -1,6 +1,6 @@
-// Helpers for data directories of etcd 3.5 and later that contain v3 keys: writing test data,
-// reading it back from etcd or after an import, and recorded directories for machines without that
-// etcd version.
+// Helpers for tests that import v3 data from etcd 3.5 and later. They write test data and read it
+// back, from etcd or after an import. Recorded data directories replace etcd on machines that lack
+// that version.
 import { spawn, spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -21,7 +21,7 @@ export type V3State = {
   readonly revision: number;
   /** Each key with its value, revisions, version and lease. */
   readonly keys: readonly string[];
-  /** The keys at the previous revision. */
+  /** The keys as they were one revision earlier. */
   readonly past: readonly string[];
   readonly leases: readonly string[];
   readonly users: readonly string[];
@@ -42,7 +42,10 @@ function formatKeyValue(kv: KeyValue): string {
   return [key, value, createRevision, modRevision, version, lease].join(' ');
 }
 
-/** Writes every kind of data, some of it after a compaction, and returns the resulting state. Enables auth last. */
+/**
+ * Fills an etcd with v3 test data: keys, a lease, a compaction, users and roles. Enables auth, and
+ * returns the resulting state.
+ */
 export async function writeV3Data(url: string): Promise<V3State> {
   using client = new V3Client(url);
   await client.call('leaseGrant', { id: 7n, ttl: 5_000 });
@@ -100,13 +103,13 @@ async function queryState(
   };
 }
 
-/** The extra fields expected from `readImportedState`: auth is enabled, and the password is a bcrypt hash. */
+/** The auth fields that `readImportedState` should return: auth is enabled, and the password is a bcrypt hash. */
 export const expectedAuthState = {
   isAuthEnabled: true,
   hash: expect.stringMatching(/^\$2[aby]\$/) as string,
 };
 
-/** Reads the same state from the state machine that the data was imported into. */
+/** Reads the imported data from a v3 state machine, in the same form as `readV3State`. */
 export function readImportedState({ store, auth }: V3Machine): V3State & {
   readonly isAuthEnabled: boolean;
   readonly hash: string;

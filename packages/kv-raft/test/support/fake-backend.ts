@@ -63,7 +63,10 @@ export const idleBackend: Backend = {
   setLogLevel: () => undefined,
 };
 
-/** `afterRequest` runs right after each request is passed to the API. `hasher` hashes passwords. */
+/**
+ * Serves the v2 API on `idleBackend` with the given overrides. `afterRequest` runs right after each
+ * request is passed to the API.
+ */
 export async function serveBackend(
   overrides: Partial<Backend>,
   afterRequest: (app: App) => void = () => undefined,

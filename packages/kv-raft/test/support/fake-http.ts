@@ -15,8 +15,8 @@ export type FakeHttp = AsyncDisposable & {
 };
 
 /**
- * `respond` receives the request in the format of `requests`. If it returns undefined, the server
- * never responds.
+ * Starts the server. `respond` receives each request as "METHOD path body". If it returns
+ * undefined, the request gets no response.
  */
 export async function startFakeHttp(
   respond: (requestLine: string) => FakeResponse | undefined,

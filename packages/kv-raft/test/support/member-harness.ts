@@ -1,6 +1,5 @@
-// Runs one complete member, a1 in a cluster of a1, b2 and c3, while the test acts as its peers and
-// its disk. Records the member's calls to its transport and its core. Time advances only when the
-// test advances it.
+// Runs one real member, a1, while the test plays its peers b2 and c3 and controls its disk and
+// clock. Records the member's calls to its transport and its Raft core.
 import { onTestFinished } from 'vitest';
 import type { ManualClock } from '@corral/kit/testing';
 import { RaftNode } from '@corral/raft';
@@ -32,7 +31,7 @@ class RecordingCore extends RaftNode {
   }
 }
 
-/** The leader, unless the test makes the member itself lead. */
+/** The peer that acts as the leader, unless the test calls `becomeLeader`. */
 const leader = 'b2';
 export const bootstrapEntries: readonly Entry[] = [leader, 'a1', 'c3'].map((id, i) =>
   memberEntry(i + 1, id),
@@ -55,7 +54,7 @@ export class MemberHarness implements Transport {
   readonly #connected = new Set<NodeId>();
   #core: RecordingCore | undefined;
 
-  /** Starts with `entries` in the log, of which the first `commit` are applied. */
+  /** Starts the member with `entries` in its log, committed up to the index `commit`. */
   constructor(
     options: Partial<EtcdServerOptions> = {},
     entries = bootstrapEntries,

@@ -1,7 +1,8 @@
 // An in-memory disk that tracks what is durable. Writes and directory changes become durable only
 // when their file or directory is synced. A crash keeps or loses the rest sector by sector, as on a
 // real disk.
-// Every mutating operation calls `intercept`. A test can throw from it to stop the machine at the
+//
+// Every mutating operation calls `intercept`. A test can throw from it to simulate a crash at the
 // nth operation, or to fail one call with an errno.
 import { basename, dirname } from 'node:path';
 import type { Prng } from '@corral/kit';
@@ -17,12 +18,12 @@ export type Operation = {
   readonly bytes?: number;
 };
 
-/** After a process crash, unsynced data survives in the page cache. After a power failure, it is lost. */
+/** The kinds of crash. If only the process crashes, unsynced data survives in the page cache. */
 export type CrashKind =
   | { readonly kind: 'process' }
-  /** All unsynced data is lost. */
+  /** A power failure that loses all unsynced data. */
   | { readonly kind: 'power' }
-  /** A random subset of the unsynced sectors survives. */
+  /** A power failure in which a random subset of the unsynced sectors survives. */
   | { readonly kind: 'torn'; readonly prng: Prng };
 
 type Inode = {
@@ -53,7 +54,10 @@ export class MemoryDisk implements DiskFs {
     this.#root = root;
   }
 
-  /** Throws `MachineStopped` from operation `operationNumber` on, counting from 1. */
+  /**
+   * Simulates a crash: operation number `operationNumber` (counting from 1) and all later ones
+   * throw `MachineStoppedError`.
+   */
   stopAt(operationNumber: number): void {
     let count = 0;
     this.intercept = () => {
@@ -70,7 +74,7 @@ export class MemoryDisk implements DiskFs {
     };
   }
 
-  /** Returns the disk as a restarted process would find it. */
+  /** Simulates a crash, and returns a copy of the disk as the restarted process would find it. */
   crash(crash: CrashKind): MemoryDisk {
     const keepsUnsyncedNames =
       crash.kind === 'process' || (crash.kind === 'torn' && crash.prng.next() < 0.5);
@@ -84,7 +88,8 @@ export class MemoryDisk implements DiskFs {
       for (const [name, child] of keepsUnsyncedNames ? node.cached : node.durable) {
         nodeCopy.cached.set(name, copy(child));
       }
-      // After a process crash, a power failure can still lose the names that were never synced.
+      // A process crash makes nothing durable, so a later power failure can still lose unsynced
+      // directory entries.
       for (const [name, child] of crash.kind === 'process' ? node.durable : nodeCopy.cached) {
         nodeCopy.durable.set(name, crash.kind === 'process' ? copy(child) : child);
       }
@@ -97,7 +102,7 @@ export class MemoryDisk implements DiskFs {
     return this.#node(path) !== undefined;
   }
 
-  /** Returns a file's live buffer, for inspection or corruption. */
+  /** Returns a file's buffer, not a copy, so that a test can inspect or corrupt it. */
   bytes(path: string): Buffer {
     return this.#file(path).cached;
   }

@@ -27,8 +27,8 @@ export class MemoryNetwork {
   /** Messages for which this returns true are dropped. */
   shouldDrop: (message: Message | HostMessage, from: NodeId, to: NodeId) => boolean = () => false;
   /**
-   * Members that are partitioned while their connections stay open. Their messages, in both
-   * directions, arrive when the partition heals.
+   * Members that are partitioned while their connections stay open. Messages to and from them are
+   * delayed until the partition heals.
    */
   #stalled: ReadonlySet<NodeId> = new Set();
   #delayed: (() => void)[] = [];
@@ -54,7 +54,7 @@ export class MemoryNetwork {
     }
   }
 
-  /** Holds back all messages to and from these members. The held messages are delivered when `ids` is empty. */
+  /** Holds back all messages to and from these members. Call it with an empty list to deliver the held messages. */
   stall(ids: Iterable<NodeId>): void {
     this.#stalled = new Set(ids);
     if (this.#stalled.size === 0)
@@ -65,7 +65,7 @@ export class MemoryNetwork {
     return this.#stalled.has(id);
   }
 
-  /** Calls `deliver` when the message arrives. */
+  /** Calls `deliver` in the next event-loop iteration, or once the partition heals if either member is stalled. */
   scheduleDelivery(from: NodeId, to: NodeId, deliver: () => void): void {
     if (this.#stalled.has(from) || this.#stalled.has(to)) this.#delayed.push(deliver);
     else setImmediate(deliver);
@@ -108,7 +108,7 @@ export class MemoryTransport implements Transport {
     return this.#peers.has(id) && !this.#removed.has(id);
   }
 
-  /** Whether this member's handshake would tell `id` that it has started before. */
+  /** Whether this member knows that `id` has run before. The real transport reports that in its handshake. */
   knowsStarted(id: NodeId): boolean {
     return this.#started.has(id);
   }

@@ -19,7 +19,6 @@ type HeldSave = {
 
 export class MemoryStorage implements Storage {
   readonly identity: Identity;
-  /** Every batch that became durable. */
   readonly saved: SaveBatch[] = [];
   readonly committed: SnapshotMeta[] = [];
   /** Awaited before a snapshot is created. May throw. */
@@ -60,7 +59,7 @@ export class MemoryStorage implements Storage {
     }
   }
 
-  /** Fails all held saves, and all later ones. */
+  /** Makes all blocked and future saves fail with an I/O error. */
   fail(): void {
     this.#failure = new StorageFailure('E_STORAGE_FAILED', 'writing the log failed: EIO');
     for (const { fail } of this.#held.splice(0)) fail(this.#failure);
@@ -70,7 +69,7 @@ export class MemoryStorage implements Storage {
     for (const listener of this.#spaceListeners) listener(state);
   }
 
-  /** Returns the state that a restarted member would find. Held saves are lost. */
+  /** Returns the state that a restarted member would find. Saves that are still blocked are lost. */
   recover(): RecoveredState {
     this.#held = [];
     this.#holding = false;

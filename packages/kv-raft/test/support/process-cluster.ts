@@ -13,7 +13,7 @@ const program = join(import.meta.dirname, '../../bin/etcd2.js');
 const isBuilt = existsSync(join(import.meta.dirname, '../../dist/main.js'));
 const hasStrace = spawnSync('strace', ['-V']).status === 0;
 
-/** Whether tests with processes can run. If not, one line on stderr says what is missing. */
+/** Whether tests can spawn etcd2 processes. If not, the reason is printed to stderr. */
 export const canRun = checkPrerequisite(isBuilt, 'packages/kv-raft is not built');
 export const canInject = checkPrerequisite(
   canRun && hasStrace,
@@ -25,7 +25,10 @@ function checkPrerequisite(isMet: boolean, missing: string): boolean {
   return isMet;
 }
 
-/** The names, addresses and data directories of a cluster's members, and their running processes. */
+/**
+ * A cluster of etcd2 processes. Each member has a fixed address and data directory, and can be
+ * started and stopped.
+ */
 export class ProcessCluster {
   readonly dir = mkdtempSync(join(tmpdir(), 'corral-etcd2-'));
   readonly #names: readonly string[];
@@ -84,7 +87,8 @@ export class ProcessCluster {
     };
     const flagArgs = Object.entries(flags).flatMap(([flag, value]) => [`--${flag}`, value]);
     const command = [process.execPath, program, ...flagArgs];
-    // With -D, strace runs as a detached grandchild, so the pid and exit code are the member's.
+    // With -D, strace detaches itself, so the spawned process is the member and has its pid and
+    // exit code.
     const tracer = [
       'strace',
       '-D',
@@ -119,7 +123,7 @@ export class ProcessCluster {
     });
   }
 
-  /** Returns true if the write was acknowledged. */
+  /** Writes a key, and returns true if the write was acknowledged. */
   async put(name: string, key: string, value: string): Promise<boolean> {
     const response = await this.#request(name, key, {
       method: 'PUT',

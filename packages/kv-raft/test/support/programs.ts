@@ -78,8 +78,8 @@ export async function startEtcd(args: readonly string[] = []): Promise<
 > {
   const directory = await temporaryDirectory();
   const dataDir = join(directory.path, 'real');
-  // Give each instance its own address. Several start concurrently, and two could pick the same
-  // free port.
+  // Give each etcd its own loopback address instead of a free port, because two that start
+  // concurrently could pick the same port.
   const address = `${loopbackPrefix}.${10 + etcdsStarted}`;
   etcdsStarted += 1;
   const url = `http://${address}:2379`;

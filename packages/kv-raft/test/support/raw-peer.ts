@@ -1,4 +1,4 @@
-// A hand-driven end of a peer connection: a plain socket, and helpers that build handshake bytes.
+// Lets a test act as a peer over a plain TCP socket, with helpers that build the handshake bytes.
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import type { AddressInfo, Server, Socket } from 'node:net';
@@ -33,7 +33,7 @@ export class RawConnection {
   readonly socket: Socket;
   readonly frames: Frame[] = [];
   readonly closed: Promise<unknown>;
-  /** All received bytes, for responses that are not frames. */
+  /** All received bytes as text, for checking responses that are not frames, such as HTTP. */
   text = '';
 
   constructor(socket: Socket) {
@@ -57,7 +57,7 @@ export class RawConnection {
     });
   }
 
-  /** Waits for the response to the hello, and returns it without `wallTime`. */
+  /** Waits for the handshake response, and returns it without its `wallTime` field. */
   async helloResponse(): Promise<HelloResponse> {
     for (;;) {
       const [firstFrame] = this.frames;

@@ -1,11 +1,11 @@
-// Replaces functions of Node's built-in modules for all importers, to simulate a limited file
-// system or the worst timing of a race.
+// Patches Node's built-in modules for all importers, to simulate a missing file system feature or
+// to force a race.
 import { syncBuiltinESMExports } from 'node:module';
 import { onTestFinished } from 'vitest';
 
 /**
- * `module` is the default export of a built-in module. The original function is restored when the
- * current test finishes.
+ * Replaces a function of a built-in module until the current test finishes. `module` is that
+ * module's default export.
  */
 export function replaceBuiltin<M extends object, K extends keyof M>(
   module: M,

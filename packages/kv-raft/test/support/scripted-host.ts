@@ -13,7 +13,7 @@ import { runEventLoop } from './test-cluster.js';
 const formatKinds = (messages: readonly Message[]): string =>
   messages.map(({ kind }) => kind).join();
 
-/** An entry with the text "long" takes three steps to apply. */
+/** A fake replicated state. An entry with the text "long" takes three steps to apply. */
 class FakeState implements HostedState {
   appliedIndex = 0;
   /** Whether restoring a snapshot takes two steps instead of one. */
@@ -58,7 +58,7 @@ export class ScriptedHost {
   readonly state = new FakeState(this.lines);
   readonly core: HostedCore & { leader: string | undefined; role: Role };
   readonly host: RaftHost;
-  /** The Readys that the core will return, in order. */
+  /** The `Ready` objects that the fake core will return, in order. */
   readonly #readys: Ready[] = [];
   #readyNumber = 0;
   #deferred: (() => void)[] = [];
@@ -120,20 +120,20 @@ export class ScriptedHost {
     });
   }
 
-  /** Queues a Ready for the core to return. */
+  /** Queues a `Ready` for the fake core to return. */
   queueReady(overrides: Partial<Ready>): void {
     this.#readyNumber += 1;
     this.#readys.push(makeReady(this.#readyNumber, overrides));
   }
 
-  /** Runs one pass of the event loop, and returns the lines that it recorded. */
+  /** Runs the host's deferred callbacks once, like one event-loop iteration, and returns the recorded lines. */
   async runPass(): Promise<string[]> {
     for (const run of this.#deferred.splice(0)) run();
     await runEventLoop(3);
     return this.lines.splice(0);
   }
 
-  /** Runs passes until nothing is deferred, and returns the lines of each pass. */
+  /** Calls `runPass` until nothing is deferred, and returns the lines of each call. */
   async runUntilIdle(): Promise<string[][]> {
     const linesPerPass: string[][] = [];
     while (this.#deferred.length > 0) linesPerPass.push(await this.runPass());

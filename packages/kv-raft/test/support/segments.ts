@@ -34,8 +34,8 @@ export function findRecords(disk: MemoryDisk, name: string): RecordLocation[] {
 }
 
 /**
- * Returns the largest text that one more record can have and still fit in the segment. Assumes that
- * the last record has no text.
+ * Returns the size of the largest entry text that still fits in the segment. The last record must
+ * have no text, because its size is taken as the overhead per record.
  */
 export function maxTextBytes(disk: MemoryDisk, name: string): number {
   const { path = '', offset = 0, end = 0 } = findRecords(disk, name).at(-1) ?? {};

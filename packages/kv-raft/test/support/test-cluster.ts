@@ -54,7 +54,7 @@ export class TestCluster {
     for (const id of ids) this.start(id);
   }
 
-  /** Starts a founding member, or restarts a member from `storage`. */
+  /** Starts a member. Pass the `storage` of a killed member to restart it. */
   start(id: NodeId, storage = this.#createBootstrapStorage(id)): TestMember {
     this.#startCount += 1;
     const fatalErrors: unknown[] = [];
@@ -124,7 +124,10 @@ export class TestCluster {
     throw new Error(`${description}: timed out after ten seconds; ${JSON.stringify(raft)}`);
   }
 
-  /** Waits until all members, apart from those in `except`, agree on a leader among themselves. */
+  /**
+   * Advances the clock until all members agree on a leader, and returns it. The members in `except`
+   * are ignored.
+   */
   async leader(except: readonly NodeId[] = []): Promise<TestMember> {
     return this.until('an agreed leader', () => {
       const candidates = [...this.members.values()].filter(({ id }) => !except.includes(id));
@@ -188,8 +191,8 @@ export function waitForPublishedNames(cluster: TestCluster, member: TestMember):
 }
 
 /**
- * Waits until `member` sees all members as started, and then for the five seconds of connection
- * time that etcd requires before a membership change.
+ * Waits until the cluster accepts membership changes: all members have started, and have been
+ * connected for the five seconds that etcd requires.
  */
 export async function waitUntilHealthy(cluster: TestCluster, member: TestMember): Promise<void> {
   await waitForPublishedNames(cluster, member);

@@ -68,7 +68,7 @@ it('forms a cluster and serves clients that do not verify the certificate', asyn
     }),
   );
 
-  // /readyz needs a quorum, which takes both members.
+  // A successful /readyz shows that the two members can reach each other, because it needs a quorum.
   const { hostname: host, port } = new URL(runningMembers[0]!.clientUrls[0]!);
   const socket = connect({ host, port: Number(port), rejectUnauthorized: false });
   await once(socket, 'secureConnect');

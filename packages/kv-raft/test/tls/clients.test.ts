@@ -149,7 +149,8 @@ describe.runIf(hasOpenssl)('https on the client port', () => {
   });
 
   it('closes a plain HTTP connection and keeps serving', async () => {
-    // Use a separate member, because it logs at most one such warning per second.
+    // Start a new member, because the shared one may suppress the warning: it logs at most one per
+    // second.
     await using member = await startTlsMember();
     const port = Number(new URL(member.url).port);
 

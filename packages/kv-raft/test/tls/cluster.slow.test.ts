@@ -20,7 +20,7 @@ type Fixture = AsyncDisposable & {
   readonly pair: CertFiles;
   /** The TLS flags that all processes share. */
   readonly tls: readonly string[];
-  /** Run in reverse order on disposal. */
+  /** Cleanup functions, which run in reverse order on disposal. */
   readonly cleanups: (() => Promise<void>)[];
 };
 

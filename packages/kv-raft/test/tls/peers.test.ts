@@ -63,7 +63,7 @@ if (ca !== undefined) {
 const invalidCertificates: readonly {
   readonly label: string;
   readonly issue: () => CertFiles | undefined;
-  /** Undefined if the certificate is not tested in this role. */
+  /** The expected error when a listener presents the certificate, or undefined if that case is not tested. */
   readonly asListener: RegExp | undefined;
   readonly asDialer: RegExp | undefined;
 }[] = [
@@ -142,7 +142,7 @@ describe.runIf(hasOpenssl)('peer certificate checks', () => {
       const dialerTls = createTlsFiles(issue());
       const dialling = { secureContext: () => dialerTls.dialContext() };
       const b = await startPeer('b', { dialOptions: dialling });
-      // Nothing listens on the URL that a has for b, so b must be the dialer.
+      // Give member a an unreachable URL for b, so that only b can open the connection.
       a.transport.setPeers([{ id: 'b', peerUrls: ['https://127.0.0.1:1'] }]);
 
       b.transport.setPeers([{ id: 'a', peerUrls: [a.url] }]);

@@ -10,7 +10,7 @@ export type Command = {
   readonly argsMax: number;
 };
 
-/** In the order in which the help text lists them. */
+/** The commands, in the order in which the help text lists them. */
 export const commands: ReadonlyMap<string, Command> = new Map([
   [
     'help',

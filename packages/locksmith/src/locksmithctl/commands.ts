@@ -90,7 +90,7 @@ export async function reboot(context: Context): Promise<number> {
       );
   if (problem === undefined) return 0;
   stderr(`Error rebooting: ${problem}\n`);
-  // The lock was already held before this command, possibly for a good reason, so keep it.
+  // Only release a lock that this command acquired. Whoever acquired it earlier may still need it.
   if (outcome === 'held') return 1;
   const [unlockResult] = await Promise.allSettled([context.lock.unlock(id)]);
   stderr(
@@ -101,7 +101,7 @@ export async function reboot(context: Context): Promise<number> {
   return 1;
 }
 
-/** Prints an error and returns undefined if no slot is free. */
+/** Acquires the lock for machine `id`. If no slot is free, prints an error and returns undefined. */
 async function acquire(
   id: string,
   reason: string,

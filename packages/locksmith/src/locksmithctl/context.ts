@@ -12,7 +12,7 @@ export type Io = {
   readonly isRoot: boolean;
   /** Path of the machine's update status file. */
   readonly statusFile: string;
-  /** Returns undefined if the machine has no ID. */
+  /** Returns this machine's ID, or undefined if it has none. */
   readonly machineId: () => string | undefined;
   /** Runs a program with inherited stdio and resolves to its exit code. Rejects if it cannot be started. */
   readonly runProgram: (args: readonly string[]) => Promise<number>;

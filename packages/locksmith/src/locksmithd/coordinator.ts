@@ -1,6 +1,6 @@
-// Marks this process as the machine's update coordinator, the one program that reboots it after
-// updates, and publishes its state. Like locksmith, it writes /run/update-engine/coordinator.conf
-// as shell variable assignments.
+// Registers this process as the machine's update coordinator, the only program that reboots it
+// after updates. Like locksmith, it publishes its state as shell variable assignments in
+// /run/update-engine/coordinator.conf.
 import { mkdirSync, rmSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import type { Server } from 'node:net';
@@ -21,8 +21,8 @@ export class Coordinator {
    */
   static async claim(dir: string, strategy: string): Promise<Coordinator> {
     mkdirSync(dir, { recursive: true });
-    // Use a listening socket as the lock. Unlike a PID file, it is reliably detected as stale after
-    // a crash.
+    // Use a listening socket as the lock. After a crash nobody listens on it, so it is easier to
+    // recognize as stale than a PID file.
     const path = join(dir, 'coordinator.sock');
     const server = await listen(path).catch(async (error: unknown) => {
       if (systemErrorCode(error) !== 'EADDRINUSE') throw error;

@@ -11,7 +11,7 @@ import type { UpdateSource } from './update-source.js';
 export interface Machine {
   /** Warns the logged-in users. Resolves to false if there are none. */
   warnLogins(message: string): Promise<boolean>;
-  /** Rejects if the reboot cannot be started. */
+  /** Starts a reboot. Rejects if that fails. */
   reboot(): Promise<void>;
 }
 
@@ -27,8 +27,8 @@ const retryMs = 5 * 60_000;
 const rebootTimeoutMs = 7 * 24 * 3_600_000;
 
 /**
- * Resolves if the machine was told to reboot but did not, and rejects when the signal aborts.
- * Releases the lock before returning, unless a reboot was started.
+ * Runs the main loop. Resolves only if a reboot was started but never happened, and rejects when
+ * the signal aborts. Releases the lock on exit, unless a reboot was started.
  */
 export async function runDaemon(options: DaemonOptions, signal: AbortSignal): Promise<void> {
   const { updates, machine, clock, logger, onState } = options;
@@ -37,7 +37,8 @@ export async function runDaemon(options: DaemonOptions, signal: AbortSignal): Pr
   try {
     for (;;) {
       onState('running');
-      // First release the lock from before the last reboot, because other machines are waiting for it.
+      // Release any lock still held from before the last reboot, because other machines are waiting
+      // for it.
       await slot.release(signal);
       await updates.waitFor(needsReboot, signal);
       onState('reboot-planned');
@@ -48,8 +49,8 @@ export async function runDaemon(options: DaemonOptions, signal: AbortSignal): Pr
       isRebooting = true;
       onState('rebooting');
       const problem = await machine.reboot().then(() => undefined, errorMessage);
-      // The shutdown itself may kill the reboot command, so a failure after the signal counts as
-      // success.
+      // The shutdown may kill the reboot command itself. So if this process has been told to stop,
+      // ignore the command's failure.
       if (problem === undefined || signal.aborted) {
         logger.info('Reboot sent. Going to sleep.');
         await clock.sleep(rebootTimeoutMs, { signal });
@@ -81,7 +82,7 @@ async function waitUntilReadyToReboot(
       () => undefined,
     );
   try {
-    // The reboot window may close during the grace period for logged-in users.
+    // Repeat if the reboot window closed during the grace period for logged-in users.
     do {
       await slot.acquire(abortSignal);
       if (await machine.warnLogins(`System reboot in ${loginGraceMs / 60_000} minutes!`)) {

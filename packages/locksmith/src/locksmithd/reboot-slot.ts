@@ -9,7 +9,7 @@ import type { RebootWindow } from '../windows.js';
 
 export type RebootSlotOptions = {
   readonly window: RebootWindow | undefined;
-  /** Undefined means that the machine reboots without coordinating with others. */
+  /** The reboot lock, or undefined if the machine reboots without coordinating with others. */
   readonly lock: RebootLock | undefined;
   readonly machineId: string;
   readonly clock: Clock;
@@ -19,8 +19,8 @@ export type RebootSlotOptions = {
 export class RebootSlot {
   readonly #options: RebootSlotOptions;
   /**
-   * Whether this machine may hold the lock. Initially true, because it may have acquired the lock
-   * before the last reboot.
+   * Whether this machine might be holding the lock. Initially true, because it may have acquired
+   * the lock before the last reboot.
    */
   #mayHoldLock: boolean;
   #lastWarning = '';
@@ -128,7 +128,8 @@ export class RebootSlot {
     const waitSignal = AbortSignal.any([signal, finished.signal]);
     const problem = `Failed to acquire lock: semaphore is at ${result.available}`;
     const lockChanged = lock.changed(result, { signal: waitSignal });
-    // If the watch fails, retry after the delay alone.
+    // Retry as soon as the lock changes, or after the delay. If the watch fails, only the delay
+    // applies.
     await Promise.any([
       this.#warnAndSleep(problem, retryDelays.next(), waitSignal),
       lockChanged,
@@ -163,7 +164,7 @@ function createBackoff(): ReturnType<typeof backoff> {
   return backoff({ firstMs: 10_000, maxMs: 300_000 });
 }
 
-/** For connection errors, includes the endpoints that were tried. */
+/** Formats an error for the log. A connection error includes the endpoints that were tried. */
 function describeError(error: unknown): string {
   return describeConnectionError(error) ?? errorMessage(error);
 }

@@ -24,7 +24,7 @@ export type Io = ConnectDependencies &
     /** Aborts on SIGTERM or SIGINT. */
     readonly signal: AbortSignal;
     readonly machine: Machine;
-    /** Returns undefined if the machine has no ID. */
+    /** Returns this machine's ID, or undefined if it has none. */
     readonly machineId: () => string | undefined;
     /** Path of the machine's update status file. The coordinator's files go in the same directory. */
     readonly statusFile: string;
@@ -32,7 +32,7 @@ export type Io = ConnectDependencies &
 
 const etcdPollIntervalMs = 10_000;
 
-/** Returns the exit code. Never rejects. */
+/** Runs locksmithd and returns its exit code. Never rejects. */
 export async function runLocksmithd(args: readonly string[], io: Io): Promise<number> {
   const { logger, signal } = io;
   try {
@@ -87,7 +87,10 @@ async function run({ strategy, window, options }: Settings, io: Io): Promise<voi
   }
 }
 
-/** For the `best-effort` strategy. Returns false if etcd has not responded by the time an update needs a reboot. */
+/**
+ * Decides whether the `best-effort` strategy uses the lock. Returns true once etcd responds, or
+ * false if an update needs a reboot before that.
+ */
 async function waitForEtcd(lock: RebootLock, updates: UpdateSource, io: Io): Promise<boolean> {
   const { clock, logger, signal } = io;
   logger.warn('Strategy "best-effort" is deprecated. Set "etcd-lock" or "reboot"');

@@ -13,7 +13,7 @@ export type Strategy = (typeof strategies)[number];
 
 export type Settings = {
   readonly strategy: Strategy;
-  /** Undefined means that the machine may reboot at any time. */
+  /** The reboot window, or undefined if the machine may reboot at any time. */
   readonly window: RebootWindow | undefined;
   readonly options: Options;
 };
@@ -29,7 +29,10 @@ export type SettingsResult =
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** Throws LocksmithError (E_STRATEGY or E_REBOOT_WINDOW). */
+/**
+ * Parses the flags and environment. Throws LocksmithError (E_STRATEGY or E_REBOOT_WINDOW) for an
+ * invalid strategy or window.
+ */
 export function readSettings(args: readonly string[], environment: Environment): SettingsResult {
   const parsed = readOptions(args, environment, 'LOCKSMITHD');
   if (parsed.kind === 'help') return { kind: 'exit', code: 0, stdout: usage(), stderr: '' };

@@ -36,7 +36,10 @@ export class UpdateStatusWatcher implements UpdateSource {
     this.#logger = options.logger;
   }
 
-  /** An unreadable status counts as idle, so it never causes a reboot. */
+  /**
+   * Reads the current operation from the status file. An unreadable file counts as idle, so it
+   * never causes a reboot.
+   */
   currentOperation(): Operation {
     try {
       const { operation, newVersion } = loadStatus(this.#path);

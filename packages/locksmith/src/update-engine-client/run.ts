@@ -1,4 +1,5 @@
-// Implements the flags of CoreOS's update_engine_client for a node that has no update_engine.
+// Emulates CoreOS's update_engine_client on a node that has no update_engine, by reading and
+// writing the update status file.
 import { errorMessage, goFlagsMessage, parseGoFlags } from '@corral/kit';
 import { loadStatus, saveStatus } from '../status-file.js';
 import { idleUpdate, formatUpdateStatus } from '../update-status.js';
@@ -21,7 +22,7 @@ const usage = `Usage of update_engine_client:
   -check_for_update  same as -update
 `;
 
-/** Returns the exit code. */
+/** Runs update_engine_client and returns its exit code. */
 export function runUpdateEngineClient(args: readonly string[], io: Io): number {
   const parsed = parseGoFlags(args, flags);
   if (!parsed.ok) {

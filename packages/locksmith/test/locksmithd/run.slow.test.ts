@@ -152,7 +152,8 @@ describe('locksmithd exit codes', () => {
       1,
       'Failed to set up lock: open /nowhere/ca.pem: no such file or directory',
     ]);
-    // The coordinator socket must have been closed, or it would keep the process alive.
+    // Claiming succeeds only if the failed daemon closed its coordinator socket. An open socket
+    // would keep its process alive.
     (await Coordinator.claim(withMissingCa.dir, 'reboot')).close();
   });
 });

@@ -17,8 +17,9 @@ export type TestCluster = {
   readonly value: (key: string) => Promise<string | undefined>;
 };
 
-/** The directory of locksmith's locks. `lockKey` is the lock for machines without a group. */
+/** The etcd directory that holds the reboot locks. */
 export const lockRoot = '/coreos.com/updateengine/rebootlock';
+/** The key of the lock for machines without a group. */
 export const lockKey = `${lockRoot}/semaphore`;
 
 /** Shares one cluster among all tests in a file, and deletes the locks before each test. */

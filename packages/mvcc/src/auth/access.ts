@@ -22,6 +22,7 @@ export class Access {
     this.#getLease = getLease;
   }
 
+  /** Returns the error if the requester may not read the range. */
   refusalOfRange(
     requester: Requester,
     request: Pick<RangeRequest, 'key' | 'rangeEnd'>,
@@ -29,16 +30,18 @@ export class Access {
     return this.#checkKeys(requester, 'read', request.key, request.rangeEnd);
   }
 
+  /** Returns the error if the requester may not perform the put. */
   refusalOfPut(requester: Requester, { key, lease, prevKv }: PutRequest): AuthError | undefined {
     return (
       this.#checkKeys(requester, 'write', key) ??
-      // Attaching a key to a lease affects who may revoke it, since revoking requires write access
-      // to all of the lease's keys.
+      // A user may attach a key only to a lease that the user could revoke, which requires write
+      // access to all of the lease's keys.
       this.refusalOfLease(requester, 'write', lease) ??
       (prevKv ? this.#checkKeys(requester, 'read', key) : undefined)
     );
   }
 
+  /** Returns the error if the requester may not perform the deletion. */
   refusalOfDelete(requester: Requester, request: DeleteRangeRequest): AuthError | undefined {
     const { key, rangeEnd, prevKv } = request;
     return (
@@ -47,7 +50,10 @@ export class Access {
     );
   }
 
-  /** Checks both branches, regardless of which one will run. */
+  /**
+   * Returns the error if the requester may not run the transaction. Checks both branches,
+   * regardless of which one will run.
+   */
   refusalOfTxn(
     requester: Requester,
     { compare, success, failure }: TxnRequest,
@@ -61,7 +67,7 @@ export class Access {
     );
   }
 
-  /** Checks the permission for every key attached to a lease. */
+  /** Returns the error if the requester lacks `accessType` access to any key attached to the lease. */
   refusalOfLease(requester: Requester, accessType: AccessType, id: bigint): AuthError | undefined {
     if (this.#auth.refusalOfRoot(requester) === undefined) return undefined;
     const keys = this.#getLease(id)?.keys ?? [];

@@ -84,14 +84,14 @@ export class AuthStore {
     return this.#commitChange();
   }
 
-  /** For a user without a password, only the revision changes. */
+  /** Changes a user's password. For a user created with `noPassword`, only the auth revision changes. */
   changePassword(name: string, password: string): AuthError | undefined {
     const user = this.#users.get(name);
     if (user === undefined) return 'userNotFound';
     return this.#putUser({ ...user, password: user.noPassword ? '' : password });
   }
 
-  /** The root role can be granted before it is created. */
+  /** Grants a role to a user. The role must exist, except for the root role. */
   grantRole(userName: string, roleName: string): AuthError | undefined {
     const user = this.#users.get(userName);
     if (user === undefined) return 'userNotFound';
@@ -206,7 +206,10 @@ export class AuthStore {
     return this.#commitChange();
   }
 
-  /** Completes a successful change. Returns undefined, so that callers can return its result. */
+  /**
+   * Increments the auth revision and clears the permission cache. Returns undefined (no error), so
+   * that a mutating method can end with `return this.#commitChange()`.
+   */
   #commitChange(): AuthError | undefined {
     this.#revision += 1;
     this.#permittedRanges.clear();

@@ -66,7 +66,10 @@ export type PermittedRanges = { readonly [accessType in AccessType]: readonly Ke
 const readWritePermType = 2;
 const permTypes: { readonly [accessType in AccessType]: number } = { read: 0, write: 1 };
 
-/** Merges permissions into sorted ranges. Adjacent ranges are joined, so a request may span both. */
+/**
+ * Merges permissions into sorted ranges for reading and for writing. Adjacent ranges are joined, so
+ * one request may span several permissions.
+ */
 export function mergePermissions(permissions: readonly Permission[]): PermittedRanges {
   const mergeRanges = (accessType: AccessType): readonly KeyRange[] => {
     const matching = permissions.filter(({ permType }) =>

@@ -6,13 +6,16 @@ import { overheadBytes } from './version.js';
 import type { Version } from './version.js';
 
 export class Chunk {
-  /** Stored apart from the versions, which are scattered in memory, so that a search reads only this array. */
+  /**
+   * The sorted keys. They are kept in their own array so that a binary search does not have to load
+   * the versions, which are scattered in memory.
+   */
   readonly keys: Bytes[];
-  /** The index that may modify this chunk. Any other index must copy it first. */
+  /** Identifies the `KeyIndex` that may modify this chunk. Any other index must copy the chunk first. */
   readonly owner: object;
   /**
-   * An element is undefined if `#rangeTombstone` deleted its key and the key has not been written
-   * since. The array is empty if that applies to every key.
+   * The latest version of each key. An element is undefined if `#rangeTombstone` deleted the key
+   * and it has not been written since. The array is empty if all elements would be undefined.
    */
   #versions: (Version | undefined)[];
   #rangeTombstone: RangeTombstone | undefined;
@@ -59,7 +62,10 @@ export class Chunk {
     return this.#versions[slot]?.live;
   }
 
-  /** Returns, by slot, versions whose history covers `revision`. Keys that were deleted by then may be missing. */
+  /**
+   * Returns one version per slot, on which `at(revision)` gives the key's state at that revision.
+   * Keys that were already deleted by then may be missing.
+   */
   versionsAt(revision: number): readonly (Version | undefined)[] {
     if (this.#rangeTombstone === undefined || revision >= this.#rangeTombstone.modRevision)
       return this.#versions;
@@ -67,7 +73,7 @@ export class Chunk {
     return this.keys.map((_, slot) => this.versionAt(slot));
   }
 
-  /** True if some keys are still represented by a range tombstone. */
+  /** True if any key's latest version is still the chunk's range tombstone from a bulk deletion. */
   get hasRangeTombstone(): boolean {
     return this.#bulkDeletedCount > 0;
   }

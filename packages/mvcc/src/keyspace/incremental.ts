@@ -35,10 +35,7 @@ export function runToCompletion<Value>(task: Incremental<Value>): Value {
   return step.value;
 }
 
-/**
- * Runs `task`, and keeps compaction from freeing currently readable revisions from its first yield
- * until it ends.
- */
+/** Runs `task` and holds back compaction while it is suspended, so that the revisions it reads are not freed. */
 export function* withCompactionHeld<Value>(
   keyspace: Keyspace,
   task: Incremental<Value>,

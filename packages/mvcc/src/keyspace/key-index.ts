@@ -11,7 +11,7 @@ export type ChunkSlice = {
   readonly chunk: Chunk;
   readonly start: number;
   readonly end: number;
-  /** Returns a version of the chunk that may be modified, copying it if necessary. */
+  /** Returns the chunk for modification, after copying it if another index shares it. */
   readonly getWritable: () => Chunk;
 };
 
@@ -21,7 +21,10 @@ export class KeyIndex {
   /** No chunk is empty. */
   #chunks: Chunk[] = [];
   #owner = {};
-  /** The key and position of the last search. Cached because a write looks up its key just before it sets it. */
+  /**
+   * The key of the last `#seek`, which left its position in `#chunkIndex` and `#slot`. A write
+   * calls `get` and then `set` for the same key, so this saves the second search.
+   */
   #lastKey: Bytes | undefined;
   #chunkIndex = 0;
   #slot = 0;
@@ -39,7 +42,7 @@ export class KeyIndex {
     return this.#seek(key) ? this.#chunks[this.#chunkIndex]?.versionAt(this.#slot) : undefined;
   }
 
-  /** `previous` must be the result of `get` for the same key. */
+  /** Stores the latest version of a key. `previous` must be the result of `get` for that key. */
   set(version: Version, previous: Version | undefined): void {
     if (version.key !== this.#lastKey) this.#seek(version.key);
     if (previous === undefined) this.#insert(version);
@@ -56,8 +59,9 @@ export class KeyIndex {
   }
 
   /**
-   * Calls `visit` for each key in order, until it returns false, with a version whose history
-   * covers `revision`. Keys that were deleted by then may be skipped.
+   * Calls `visit` for each key in the range, in order, until it returns false. Call `at(revision)`
+   * on the version that it receives to get the key's state at that revision. Keys that were already
+   * deleted by then may be skipped.
    */
   walk(range: KeyRange, revision: number, visit: (version: Version) => boolean): void {
     this.forEachChunk(range, ({ chunk, start, end }) => {

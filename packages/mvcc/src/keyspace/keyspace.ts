@@ -1,6 +1,7 @@
-// The content of a store: the key index, revision log and leases, which change together, and the
-// range of readable revisions. It validates nothing. The `revision` of a change must be the store's
-// next revision, and is the same for all changes of one request.
+// The content of a store: the key index, the revision log, the leases and the range of readable
+// revisions. `Keyspace` keeps them consistent with each other, but does not validate requests.
+// Callers pass the store's next revision with each change, and use the same revision for all
+// changes of one request.
 import type { Chunk } from './chunk.js';
 import { KeyIndex } from './key-index.js';
 import type { ChunkSlice } from './key-index.js';
@@ -16,17 +17,16 @@ export class Keyspace {
   #leases = new LeaseTable();
   #revision = 1;
   #compactRevision: number;
-  /** Bytes of all versions ever written. `#supersededBytes` counts those that no readable revision needs. */
+  /** Bytes of all versions ever written. */
   #writtenBytes = 0;
+  /** Bytes of the versions that compaction has made unreadable. */
   #supersededBytes = 0;
   #putBytes = 0;
-  /**
-   * Log positions. Compaction has freed everything before `#compactedPosition`, and must continue
-   * to `#compactTarget`.
-   */
+  /** The log position up to which compaction has freed old versions. */
   #compactedPosition = 0;
+  /** The log position that compaction must reach. */
   #compactTarget = 0;
-  /** Each hold keeps compaction from freeing anything past its revision. */
+  /** Holds placed by `holdCompaction`. Compaction frees nothing past the lowest held revision. */
   readonly #compactionHolds = new Set<{ readonly revision: number }>();
 
   /** A `compactRevision` of -1 means that nothing has been compacted. */
@@ -102,7 +102,7 @@ export class Keyspace {
     this.#add(new Version(content, previous), previous);
   }
 
-  /** `current` must be the latest version of its key. */
+  /** Deletes a key. `current` must be its latest version. */
   delete(current: Version, revision: number): void {
     const { key } = current;
     this.#add(createTombstone(key, revision, current), current);
@@ -158,8 +158,8 @@ export class Keyspace {
 
   /** Advances the revision by `count`. The skipped revisions cannot be read. */
   bumpRevision(count: number): void {
-    // Every readable revision needs a change, so write a tombstone for the empty key, which no
-    // client can request.
+    // Each readable revision must have an entry in the log, so write a tombstone for the empty key.
+    // No client can request that key.
     this.#add(createTombstone('', this.#revision + count, undefined), undefined);
     this.compact(this.#revision);
   }
@@ -168,7 +168,10 @@ export class Keyspace {
     return this.#compactedPosition < this.#compactTarget;
   }
 
-  /** Frees the history behind at most `versionsMax` versions. Returns true if more can be freed now. */
+  /**
+   * Advances compaction by up to `versionsMax` log entries and frees the older versions of their
+   * keys. Returns true if more can be freed now.
+   */
   continueCompaction(versionsMax: number): boolean {
     let revision = this.#compactRevision;
     for (const hold of this.#compactionHolds) revision = Math.min(revision, hold.revision);
@@ -177,7 +180,8 @@ export class Keyspace {
     for (; this.#compactedPosition < end; this.#compactedPosition += 1) {
       const version = this.log.at(this.#compactedPosition);
       if (version === undefined) continue;
-      // Every revision that is still readable sees this version or a later one.
+      // Reads at any readable revision now stop at this version or a later one, so older ones can
+      // be freed.
       version.forgetPrevious();
       const isDeleted = version.version === 0 && this.index.get(version.key) === version;
       if (isDeleted) this.index.remove(version.key);
@@ -188,8 +192,9 @@ export class Keyspace {
   }
 
   /**
-   * Preserves everything that is readable now, until the returned function is called. Earlier
-   * compactions continue. Otherwise a series of overlapping reads could block them forever.
+   * Keeps every currently readable revision from being freed until the returned function is called.
+   * Compactions that were requested earlier still proceed, because a series of overlapping reads
+   * could otherwise block them forever.
    */
   holdCompaction(revision = this.#compactRevision): () => void {
     const hold = { revision };
@@ -290,7 +295,10 @@ function canDeleteInBulk(
   );
 }
 
-/** For fewer keys, individual tombstones use less memory. */
+/**
+ * Minimum number of live keys in a chunk for a bulk deletion. For fewer keys, individual tombstones
+ * use less memory.
+ */
 const bulkDeleteKeysMin = 32;
 
 /** Deleting a chunk in bulk takes about as long as deleting this many single keys. */

@@ -35,7 +35,7 @@ export class LeaseTable {
     this.#leases.delete(id);
   }
 
-  /** Returns false if the lease does not exist. */
+  /** Records a renewal at `logIndex`. Returns false if the lease does not exist. */
   renew(id: bigint, logIndex: number): boolean {
     const lease = this.#leases.get(id);
     if (lease !== undefined) lease.renewedAt = logIndex;

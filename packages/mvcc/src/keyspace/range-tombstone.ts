@@ -10,11 +10,11 @@ export class RangeTombstone {
   readonly count: number;
   readonly #tombstones: Version[] = [];
   /**
-   * The latest version of each key, in key order. Until `#materialize` runs, these are the versions
-   * from before the deletion.
+   * One version per key, in key order. These are the versions from before the deletion, until
+   * `#materialize` replaces the live ones with their tombstones.
    */
   #versions: readonly Version[];
-  /** Tombstones that `versionOf` created ahead of the others, keyed by slot. */
+  /** Tombstones that `versionOf` created before `#materialize` ran, keyed by slot. */
   readonly #createdOnDemand = new Map<number, Version>();
   #isMaterialized = false;
 
@@ -40,12 +40,12 @@ export class RangeTombstone {
     return deletion;
   }
 
-  /** Versions whose history covers the revisions before the deletion. */
+  /** One version per key, on which `at` gives the key's state at a revision before the deletion. */
   get versions(): readonly Version[] {
     return this.#versions;
   }
 
-  /** Returns the tombstone at `slot`, in key order. */
+  /** Returns the tombstone at position `slot` in key order. The first call creates all tombstones. */
   at(slot: number): Version | undefined {
     this.#materialize();
     return this.#tombstones[slot];

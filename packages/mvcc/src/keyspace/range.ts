@@ -10,7 +10,7 @@ import { walkInParts } from './walk.js';
 import { sortInParts } from './sorting.js';
 import type { KeyValue, RangeRequest, RangeResponse } from '../requests/requests.js';
 
-/** The caller must have checked that the requested revision is readable. */
+/** Reads a range without yielding. The caller must have checked that the requested revision is readable. */
 export function readRange(keyspace: Keyspace, request: RangeRequest): RangeResponse {
   const { revision } = keyspace;
   if (request.rangeEnd === '') return readKey(keyspace, request, revision);
@@ -76,7 +76,10 @@ function* findMatches(
   const range = keyRange(request.key, request.rangeEnd);
   const kvs: KeyValue[] = [];
   let count = 0;
-  /** The index can count the keys only at the current revision. For an older one, every key must be visited. */
+  /**
+   * True if the walk can stop: enough pairs have been collected, and the index can count the keys.
+   * The index has counts only for the current revision.
+   */
   const canCountFromIndex = (): boolean => kvs.length >= kvsMax && revision === keyspace.revision;
   const visit = (version: Version): boolean => {
     const kv = version.at(revision);
@@ -108,7 +111,7 @@ function passesFilters(request: RangeRequest, kv: KeyValue): boolean {
   );
 }
 
-/** Ties stay in ascending key order, even in a descending sort. */
+/** Sorts pairs as the request specifies. Ties stay in ascending key order, even in a descending sort. */
 function* sortKvs(
   request: RangeRequest,
   kvs: readonly KeyValue[],

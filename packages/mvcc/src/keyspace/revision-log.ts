@@ -3,12 +3,18 @@
 import type { RangeTombstone } from './range-tombstone.js';
 import type { Version } from './version.js';
 
-/** Consecutive versions, or the tombstones of one range tombstone, starting at position `start`. */
+/**
+ * A segment of the log that begins at position `start`. It holds either individual versions or one
+ * range tombstone.
+ */
 type Block = {
   readonly start: number;
   readonly versions: Version[];
   readonly rangeTombstone: RangeTombstone | undefined;
-  /** Running total of superseded bytes after each version. A range tombstone has a single entry. */
+  /**
+   * The running total of superseded bytes (see `push`) after each version. A range tombstone's
+   * block has a single total.
+   */
   readonly superseded: number[];
 };
 
@@ -45,7 +51,10 @@ export class RevisionLog {
     return this.#end;
   }
 
-  /** `superseded` is the number of bytes that become unnecessary once this version's revision is compacted. */
+  /**
+   * Appends a version. `superseded` is the number of bytes that can be freed once this version's
+   * revision is compacted.
+   */
   push(version: Version, superseded: number): void {
     let block = this.#blocks.at(-1);
     if (
@@ -74,7 +83,10 @@ export class RevisionLog {
       : block.rangeTombstone.at(position - block.start);
   }
 
-  /** Returns the bytes superseded by the versions before `position`, which must be the start of a revision. */
+  /**
+   * Returns the bytes that are freed by compacting all versions before `position`, which must be
+   * the first position of a revision.
+   */
   supersededBefore(position: number): number {
     const block = this.#findBlock(position - 1);
     if (block === undefined) return 0;

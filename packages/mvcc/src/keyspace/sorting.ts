@@ -6,7 +6,7 @@ type Compare<Item> = (a: Item, b: Item) => number;
 /** A run of this length takes a few milliseconds to sort. */
 const runLength = 4096;
 
-/** The sort is stable. */
+/** A stable sort that yields between batches of work. */
 export function* sortInParts<Item>(
   items: readonly Item[],
   compare: Compare<Item>,

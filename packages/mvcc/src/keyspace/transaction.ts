@@ -23,7 +23,7 @@ export type Plan = {
   readonly succeeded: boolean;
   readonly steps: readonly Step[];
 };
-/** `nested` is the plan of a nested transaction. */
+/** One operation of the chosen branch. If it is a transaction, `nested` is its plan. */
 type Step = { readonly operation: RequestOp; readonly nested: Plan | undefined };
 
 /** Maximum number of comparisons and operations in a transaction that takes the fast path. */
@@ -52,8 +52,8 @@ export function* planInParts(
 }
 
 /**
- * True if the transaction only compares, puts and reads a few single keys, as most from clients and
- * Kubernetes do.
+ * True if the transaction only compares, puts and reads a few single keys. Most transactions from
+ * clients and Kubernetes qualify.
  */
 export function isShortTxn({ compare, success, failure }: TxnRequest): boolean {
   return (
@@ -111,13 +111,16 @@ export function validatePlan(
   );
 }
 
-/** A read may specify any readable revision, or 0 for the current one. */
+/** Checks that a read's revision is neither compacted nor in the future. 0 means the current revision. */
 export function validateRevision(revisions: Revisions, revision: number): MvccError | undefined {
   if (revision > revisions.revision) return 'futureRevision';
   return revision !== 0 && revision < revisions.compactRevision ? 'compacted' : undefined;
 }
 
-/** Counts the plan's operations and the keys that they may touch. Stops counting past `workMax`. */
+/**
+ * Estimates a plan's cost in steps: its operations plus the keys that they may touch. Stops
+ * counting once the total exceeds `workMax`.
+ */
 export function estimateWork(keyspace: Keyspace, plan: Plan, workMax: number): number {
   let work = 0;
   for (const { operation, nested } of plan.steps) {
@@ -202,7 +205,10 @@ function findFirstError(
   return undefined;
 }
 
-/** Every key in the range must match. A range without keys is compared like a single missing key. */
+/**
+ * Evaluates a comparison, which must hold for every key in its range. A range without keys is
+ * compared like a single missing key.
+ */
 function* evaluateCompare(
   keyspace: Keyspace,
   compare: Compare,

@@ -10,7 +10,10 @@ export class Version implements KeyValue {
   readonly version: number;
   readonly value: Bytes;
   readonly lease: bigint;
-  /** A `#private` field, so that comparing or printing a pair does not traverse its history. */
+  /**
+   * The key's previous version. It is a `#private` field so that comparing or printing a key-value
+   * pair does not traverse the history.
+   */
   #previous: Version | undefined;
 
   constructor(kv: KeyValue, previous: Version | undefined) {
@@ -57,7 +60,7 @@ export class Version implements KeyValue {
 /** Memory overhead of a version, excluding its key and value. */
 export const overheadBytes = 128;
 
-/** `previous` must be the latest version of the key. */
+/** Creates the version that marks a key as deleted. `previous` must be the key's latest version. */
 export function createTombstone(
   key: Bytes,
   modRevision: number,

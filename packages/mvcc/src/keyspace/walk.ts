@@ -1,5 +1,5 @@
-// Walks a range of keys incrementally. Keys added meanwhile are visited if they are ahead of the
-// cursor, and their revisions identify them as newer.
+// Walks a range of keys incrementally, while writes continue. A key added during the walk is
+// visited if it is ahead of the cursor. The caller can recognize it by its newer revision.
 import type { KeyRange } from '../requests/key-range.js';
 import type { Bytes } from '../requests/requests.js';
 import type { KeyIndex } from './key-index.js';

@@ -19,7 +19,7 @@ export function validatePut(keyspace: Keyspace, request: PutRequest): MvccError 
   return validateLease(keyspace, request) ?? validateKeyExists(keyspace, request);
 }
 
-/** In a transaction, etcd checks the key before the lease. */
+/** Like `validatePut`, but checks the key before the lease, as etcd does in a transaction. */
 export function validatePutInTxn(keyspace: Keyspace, request: PutRequest): MvccError | undefined {
   return validateKeyExists(keyspace, request) ?? validateLease(keyspace, request);
 }

@@ -38,7 +38,7 @@ export function unionRanges(first: readonly KeyRange[], second: readonly KeyRang
   return union;
 }
 
-/** `ranges` must be sorted and must not overlap. */
+/** True if one of `ranges` contains `key`. They must be sorted and must not overlap. */
 export function isInUnion(ranges: readonly KeyRange[], key: Bytes): boolean {
   return findContainingRange(ranges, key) !== undefined;
 }

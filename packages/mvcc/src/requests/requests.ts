@@ -76,7 +76,10 @@ export type TxnRequest = {
   readonly failure: readonly RequestOp[];
 };
 
-/** The store sets only the revision. The server adds the fields that identify it. */
+/**
+ * The response header. The store sets only the revision, and the server adds fields such as its
+ * cluster and member IDs.
+ */
 export type Header = { readonly revision: number };
 
 export type RangeResponse = {
@@ -162,7 +165,7 @@ export type LeaseLeasesResponse = {
 export type WatchCreateRequest = {
   readonly key: Bytes;
   readonly rangeEnd: Bytes;
-  /** 0 starts the watch at the next change. */
+  /** The first revision to watch, or 0 to start with the next change. */
   readonly startRevision: number;
   readonly progressNotify: boolean;
   /** Event types to omit: 0 is put and 1 is delete. */

@@ -7,7 +7,10 @@ import type { Keyspace } from '../keyspace/keyspace.js';
 import { writeHead, writeVersion } from './snapshot-format.js';
 import type { Version } from '../keyspace/version.js';
 
-/** Yields every `versionsMax` versions so that other work can run, and holds back compaction meanwhile. */
+/**
+ * Hashes all readable versions up to `revision`. Yields every `versionsMax` versions so that other
+ * work can run, and holds back compaction meanwhile.
+ */
 export function* contentHash(
   keyspace: Keyspace,
   revision: number,

@@ -1,10 +1,10 @@
-// Incrementally visits every version that is visible at some revision from the compacted one to the
-// current one, while writes continue. Nothing is copied: versions are immutable, newer ones are
-// recognized by their revision, and later compactions are held back during the walk. There are two
-// phases:
+// Incrementally visits every version that is still readable, while writes continue. Nothing has to
+// be copied: versions are immutable, newer ones are recognized by their revision, and compaction is
+// held back during the walk. There are two phases:
 //
-//   1. The index, for keys that have not changed since the compacted revision.
-//   2. The log from that revision on. A key's first change is preceded by its earlier version.
+// 1. Walk the index for the keys that have not changed since the compacted revision.
+// 2. Walk the log from that revision on. Before a key's first change, visit the version that it
+//    replaced.
 //
 // Each version is therefore visited once, after all older versions of its key.
 import type { Keyspace } from '../keyspace/keyspace.js';
@@ -15,7 +15,7 @@ export class ContentWalk {
   readonly revision: number;
   readonly compactRevision: number;
   readonly #keyspace: Keyspace;
-  /** Undefined once the index phase has finished. */
+  /** The key at which the walk of the index resumes, or undefined once that phase has finished. */
   #nextKey: Bytes | undefined = '';
   #position: number;
   readonly #end: number;
@@ -31,8 +31,9 @@ export class ContentWalk {
   }
 
   /**
-   * Continues the walk until `visit` returns false. `visit` is called without a version for keys
-   * that the index phase skips. Returns false when the walk is complete.
+   * Continues the walk until `visit` returns false. Returns true if there is more to visit. For a
+   * key that the index phase skips, `visit` is called without a version, so that the caller can
+   * still count the work.
    */
   resume(visit: (version?: Version) => boolean): boolean {
     return this.#walkIndex(visit) || this.#walkLog(visit);

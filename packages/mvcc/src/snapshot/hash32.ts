@@ -6,7 +6,8 @@ export function hash32(bytes: Uint8Array, seed = 0): number {
   const view = new DataView(bytes.buffer, bytes.byteOffset, length);
   let offset = 0;
   for (; offset + 4 <= length; offset += 4) hash = mixWord(hash, view.getInt32(offset, true));
-  // Missing bytes count as zero. Mixing in the length distinguishes them from real zeros.
+  // Pad the last partial word with zeros. The length is mixed in next, which distinguishes the
+  // padding from real zero bytes.
   if (offset < length) hash ^= scramble(readTailWord(bytes, offset));
   hash ^= length;
   hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b);

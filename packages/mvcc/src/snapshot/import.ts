@@ -3,7 +3,10 @@ import { Keyspace } from '../keyspace/keyspace.js';
 import type { Bytes, KeyValue } from '../requests/requests.js';
 
 export type ImportedContent = {
-  /** Below this revision, only the latest version of each key counts. 0 means that the history is complete. */
+  /**
+   * The source store's compacted revision, or 0 if it was never compacted. Of the versions below
+   * it, only the latest of each key is imported.
+   */
   readonly compactRevision: number;
   /** In write order. A `version` of 0 marks a deletion. */
   readonly versions: Iterable<KeyValue>;
@@ -19,7 +22,8 @@ export function importKeyspace({ compactRevision, versions, leases }: ImportedCo
     else if (kv.version === 0) baseVersions.delete(kv.key);
     else baseVersions.set(kv.key, kv);
   }
-  // etcd drops deletions at the compacted revision, but this store needs a change in every revision.
+  // Add a placeholder if the compacted revision has no change, which happens when etcd has dropped
+  // its deletions. This store requires a change in every readable revision.
   if (compactRevision > 1 && history[0]?.modRevision !== compactRevision) {
     history.unshift(placeholderTombstone(compactRevision));
   }

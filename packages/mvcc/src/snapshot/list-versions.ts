@@ -13,7 +13,8 @@ export function* listVersions(keyspace: Keyspace, versionsMax: number): Incremen
   const changes: Version[] = [];
   const budget = new StepBudget(versionsMax);
   const collect = (version?: Version): boolean => {
-    // Changes arrive in log order, but interleaved with base versions, which must be sorted separately.
+    // Versions from before the compacted revision arrive out of order, so collect them separately
+    // and sort them. Later changes already arrive in write order.
     if (version !== undefined) {
       (version.modRevision < walk.compactRevision ? baseVersions : changes).push(version);
     }

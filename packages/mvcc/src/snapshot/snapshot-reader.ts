@@ -17,7 +17,7 @@ import {
   recordTag,
 } from './snapshot-format.js';
 
-/** The chunks may be split at any position. Yields after each frame, which is about 128 KiB. */
+/** Parses a snapshot whose chunks may be split at any position. Yields after each frame, which is about 128 KiB. */
 export function* readSnapshot(chunks: Iterable<Uint8Array>): Incremental<Keyspace> {
   const source = new ChunkSource(chunks);
   const preambleBytes = source.take(preamble.length) ?? throwTruncated();

@@ -13,7 +13,7 @@ import {
 } from './snapshot-format.js';
 import type { Version } from '../keyspace/version.js';
 
-/** Skipping a key counts as this many bytes of work. */
+/** The cost of a key that has nothing to write, when counted against `maxBytes`. */
 const bytesPerSkip = 16;
 
 export class SnapshotWriter {

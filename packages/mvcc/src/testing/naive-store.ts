@@ -101,8 +101,8 @@ export class NaiveStore {
   }
 
   /**
-   * Returns the events that a watcher should receive for revisions `from` to `to` inclusive, given
-   * `compactRevision`.
+   * Returns the events that a watcher should receive for revisions `from` to `to` inclusive. An
+   * event has no `prevKv` if `compactRevision` has made it unreadable.
    */
   events(options: WatchOptions, from: number, to: number, compactRevision: number): Event[] {
     const range = { ...options, key: options.key || '\0' };
@@ -163,7 +163,10 @@ export class NaiveStore {
     for (const { key } of matches) this.changes.push({ key, ...tombstone });
   }
 
-  /** An ignored value or lease is kept. It is empty if the same transaction has deleted the key. */
+  /**
+   * Applies a put. `ignoreValue` and `ignoreLease` keep the key's current value and lease, which
+   * are empty if the same transaction has deleted the key.
+   */
   #put(request: PutRequest, revision: number): PutResponse {
     const before = this.#getLive(request.key);
     this.revision = revision;

@@ -1,6 +1,6 @@
 // Counts the key versions that a store reads, changes or frees. Simulations use the count to
-// measure the length of a member's event-loop iteration, independently of machine speed. Servers
-// pay nothing, because `Version` is patched only while counting.
+// measure how much work a member does in one event-loop iteration, independently of machine speed.
+// It costs nothing in production, because `Version` is patched only while counting.
 import { Version } from '../keyspace/version.js';
 
 /**

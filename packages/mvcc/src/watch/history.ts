@@ -11,10 +11,13 @@ export type HistoryBatch = {
   readonly nextRevision: number;
 };
 
-/** A change that does not match the filter counts as this many bytes of work. */
+/** The cost of a change that does not match the filter, when counted against `maxBytes`. */
 const bytesPerSkip = 32;
 
-/** Stops at a revision boundary after about `maxBytes` of work. */
+/**
+ * Reads the matching events from `fromRevision` on. Stops at the first revision boundary after
+ * about `maxBytes` of work.
+ */
 export function* readHistory(
   keyspace: Keyspace,
   filter: WatchFilter,

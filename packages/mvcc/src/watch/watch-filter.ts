@@ -49,7 +49,10 @@ export function createEvent(keyspace: Keyspace, version: Version, prevKv: boolea
   };
 }
 
-/** Returns the key's version from before the whole revision, if that is still readable. */
+/**
+ * Returns the key's version as of the previous revision, ignoring earlier changes in the same
+ * transaction. Returns undefined if that revision is compacted or the key is new.
+ */
 function findPrevKv(keyspace: Keyspace, version: Version): Version | undefined {
   const revision = version.modRevision - 1;
   if (version.createRevision === version.modRevision || revision < keyspace.compactRevision) {

@@ -61,7 +61,10 @@ type WatcherState = {
   readonly filter: WatchFilter;
   readonly listener: WatchListener;
   state: 'live' | 'behind' | 'closed';
-  /** For a live watcher, the lowest revision to deliver. */
+  /**
+   * The first revision still to deliver. While the watcher is live, this is only a lower bound (see
+   * `#nextRevisionOf`).
+   */
   nextRevision: number;
   /** The last revision delivered to the listener. */
   notifiedRevision: number;
@@ -144,7 +147,10 @@ export class WatchHub {
     return changes;
   }
 
-  /** Makes range watchers read a large revision from the log, because matching it at once would take too long. */
+  /**
+   * Marks range watchers as lagging, so that they read a large revision incrementally from the log.
+   * Matching all of its changes at once would block for too long.
+   */
   #markRangeWatchersLagging(revision: number): void {
     const watchers = [...this.#rangeGroups].flatMap((group) => [...group.watchers]);
     const affected = watchers.filter(({ nextRevision }) => nextRevision <= revision);
@@ -152,7 +158,7 @@ export class WatchHub {
     for (const watcher of affected) if (watcher.state === 'behind') watcher.listener.onBehind();
   }
 
-  /** Returns a revision's changes to individually watched keys, in write order for each key. */
+  /** Returns the changes of `revision` to keys that have single-key watchers, in write order for each key. */
   #changesOfWatchedKeys(revision: number): Version[] {
     return [...this.#keyGroups.keys()].flatMap((key) => {
       const changes: Version[] = [];
@@ -197,7 +203,10 @@ export class WatchHub {
     return { kind: 'events', events: batch.events, isLive };
   }
 
-  /** A live watcher that has not yet received the revision being delivered still needs that revision. */
+  /**
+   * Returns the first revision that the watcher has not received. During `notify`, that is the
+   * revision being delivered, until this watcher's listener has been called.
+   */
   #nextRevisionOf(watcher: WatcherState): number {
     if (watcher.state !== 'live') return watcher.nextRevision;
     const isPending =
@@ -251,7 +260,10 @@ export class WatchHub {
   }
 }
 
-/** A revision with more changes than this is large. Matching this many takes a few milliseconds. */
+/**
+ * Number of changes above which range watchers read a revision from the log instead of being
+ * notified. Matching this many changes takes a few milliseconds.
+ */
 const largeRevisionThreshold = 5000;
 
 /** Rechecks the state after a yield, during which the watcher may have been closed. */

@@ -132,7 +132,10 @@ export const watch = fc.record({
   prevKv: fc.boolean(),
 });
 
-/** Puts enough adjacent keys for a bulk deletion, which happens in the same transaction or a later one. */
+/**
+ * A transaction that puts enough adjacent keys to qualify for a bulk deletion. It either deletes
+ * them itself or leaves them for a later request.
+ */
 export const bulkDeletableKeys: fc.Arbitrary<TxnRequest> = fc
   .record({ key, value, isDeleted: fc.boolean() })
   .map((params) => {

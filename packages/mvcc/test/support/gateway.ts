@@ -41,8 +41,8 @@ export async function post(url: string, path: string, request: unknown): Promise
 }
 
 /**
- * Converts a request for the gateway, which requires enums as numbers and accepts other integers as
- * numbers too.
+ * Converts a request to the gateway's JSON. All `number` fields stay numbers, which the gateway
+ * requires for enums and accepts for other integers.
  */
 export const requestJson = (request: object): unknown => toWire(request, Number);
 

@@ -1,5 +1,5 @@
-// Test fixture: a proxy in front of fake members. Each member is a client port whose behavior the
-// test defines, and one fake peer port lists them.
+// Test fixture: a proxy in front of fake members. Each test defines how its members respond to
+// client requests. A fake peer port serves the member list.
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer, request as httpRequest } from 'node:http';
@@ -36,8 +36,8 @@ type ProbeResponder = () => string | undefined;
 const probeNotFound: ProbeResponder = () => 'HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n';
 
 /**
- * Starts a TCP server. Probes arrive on their own connections, which are neither passed to
- * `onConnection` nor counted.
+ * Starts a TCP server. The proxy's probe connections are answered by `respondToProbe`. They are not
+ * passed to `onConnection` or counted.
  */
 async function startFakeServer(
   onConnection: (socket: Socket) => void,
@@ -56,8 +56,8 @@ async function startFakeServer(
       const first = socket.read() as Buffer | null;
       if (first === null) return;
       socket.unshift(first);
-      // A probe that another proxy forwarded starts with a `via` header and shares its connection
-      // with other requests, so it does not match.
+      // Detect a direct probe by its first header, `host`. A probe that another proxy has forwarded
+      // starts with `via`, and is treated as a normal request.
       if (first.toString('latin1', 0, 64).startsWith(`GET ${memberProbePath} HTTP/1.1\r\nhost:`)) {
         socket.on('data', () => socket.write(respondToProbe() ?? ''));
         return;

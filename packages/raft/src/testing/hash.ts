@@ -8,7 +8,7 @@ export function mixHash(hash: number, value: number): number {
   return (mixed ^ (mixed >>> 13)) >>> 0;
 }
 
-/** Returns the hash of the log up to the given entry, from the hash of the entries before it. */
+/** Extends `prefixHash`, the hash of all earlier log entries, with one more entry. */
 export function extendLogHash(prefixHash: number, { index, term, data, change }: Entry): number {
   const hash = mixBytes(mixHash(mixHash(prefixHash, index), term), data);
   if (change === undefined) return hash;
@@ -17,7 +17,8 @@ export function extendLogHash(prefixHash: number, { index, term, data, change }:
 
 function mixBytes(hash: number, bytes: Uint8Array): number {
   let mixed = mixHash(hash, bytes.length);
-  // FNV-1a. One step per byte is enough, because `mixHash` mixes each entry thoroughly.
+  // FNV-1a. This cheap hash is good enough for the bytes, because `mixHash` also mixes each entry
+  // thoroughly.
   for (const byte of bytes) mixed = Math.imul(mixed ^ byte, 0x01000193);
   return mixed >>> 0;
 }

@@ -5,11 +5,11 @@ import type { Entry, MembershipChange, NodeId } from '../messages.js';
 
 type Members = { readonly voters: readonly NodeId[]; readonly learners: readonly NodeId[] };
 
-/** A log prefix, identified by its last index and its hash. */
+/** A log prefix, identified by its last index and by `chain`, the hash of all its entries. */
 type Prefix = { readonly index: number; readonly chain: number };
 
 export class MembershipTracker {
-  /** The last entry of each prefix. */
+  /** The last entry of each recorded log prefix, keyed by `prefixKey`. */
   readonly #lastEntries = new Map<
     number,
     { readonly term: number; readonly change: Entry['change'] }
@@ -24,7 +24,7 @@ export class MembershipTracker {
     this.#lastEntries.set(prefixKey(prefix), { term, change });
   }
 
-  /** Records that the next entry, the last one of `prefix`, is committed. */
+  /** Records that the last entry of `prefix` is committed. Must be called in log order. */
   recordCommit(prefix: Prefix): void {
     const change = this.#lastEntries.get(prefixKey(prefix))?.change;
     if (change === undefined) return;

@@ -28,20 +28,21 @@ export type MemberView = {
   commit: number;
   applied: number;
   term: number;
-  /** The term in which this member was leader at the last check, if any. */
+  /** The term in which this member was leader at the last check, or undefined if it was not the leader. */
   leads: number | undefined;
   /**
-   * Set when the member has just become leader, until its log has been compared with the entries
-   * that were committed at that time.
+   * The election that this member has just won: its term, and the highest committed index at that
+   * time. Cleared once the member's log has passed the leader completeness check.
    */
   crowned: { readonly term: number; readonly committed: number } | undefined;
   /** Indexes of uncommitted membership entries. */
   changes: number[];
 };
 
-/** The prefix hashes of a leader's log during its term. The log only grows. */
+/** A leader's log during its term. `chain[i]` is the hash of the entries up to index i. */
 type LeaderLog = { readonly chain: number[]; lastIndex: number };
 
+/** `chain` is the hash of the log up to this entry. `term` is the term in which the entry was committed. */
 type CommittedEntry = { readonly chain: number; readonly term: number };
 
 export class RaftChecker {
@@ -49,12 +50,12 @@ export class RaftChecker {
   readonly #verdicts: Verdicts;
   readonly #preVote: boolean;
   readonly #leaders = new Map<number, NodeId>();
-  /** Keyed by term. */
+  /** The log of each term's leader, keyed by term. */
   readonly #leaderLogs = new Map<number, LeaderLog>();
   /** Prefix hashes, keyed by index and term. */
   readonly #prefixes = new Map<number, number>();
   readonly #votes = new Map<string, NodeId>();
-  /** The members that granted a pre-vote, keyed by candidate and term. */
+  /** For each candidate and term, the members that granted a pre-vote. */
   readonly #preVoteGrants = new Map<string, Set<NodeId>>();
   readonly #members = new MembershipTracker();
   /** The disks of all members, including stopped ones. */
@@ -191,7 +192,8 @@ export class RaftChecker {
     } else if (message.kind === 'voteReply' && message.granted) {
       this.#recordPreVote(message.to, term, id);
     } else if (message.kind === 'timeoutNow') {
-      // A leadership transfer starts an election without pre-votes.
+      // A leadership transfer skips the pre-vote, so record the leader's request in place of a
+      // quorum of pre-votes.
       this.#recordPreVote(message.to, term + 1, 'leader');
     } else if (message.kind === 'voteRequest' && !message.preVote) {
       const isVoteDurable = hardState.term === term && hardState.vote === id;
@@ -203,7 +205,8 @@ export class RaftChecker {
     } else if (message.kind === 'append') {
       this.#expect(hardState.term >= term, invariant, () => `${id} leads in term ${term}`);
     } else if (message.kind === 'appendReply' && message.accepted) {
-      // Skip the entry check if a newer leader may have replaced the acknowledged entries since.
+      // If the member is already in a newer term, the acknowledged entry may have been overwritten,
+      // so do not check it.
       const entryTerm = view.term > term ? undefined : view.terms[message.index];
       const isEntryDurable =
         hardState.term === term &&
@@ -221,8 +224,8 @@ export class RaftChecker {
   }
 
   /**
-   * The leader relies on an acknowledged prefix having the same contents as its own log, not just
-   * the same length.
+   * Checks that the entries a follower acknowledges are identical to the leader's. Having the same
+   * number of entries is not enough.
    */
   #checkAcknowledgement(view: MemberView, { index, term }: AppendReply): void {
     const log = this.#leaderLogs.get(term);
@@ -377,7 +380,10 @@ export class RaftChecker {
     this.#verdicts.tell(`the members are ${members} from entry ${last} on`);
   }
 
-  /** The first member to commit an entry must have a quorum in one of the voter sets that it knew up to then. */
+  /**
+   * Checks that a newly committed entry is durable on a majority of the voters. Any voter set that
+   * was in effect since this member's previous commit index is accepted.
+   */
   #checkQuorum({ id, chain, commit: previousCommit }: MemberView, index: number): void {
     const term = this.#members.termOf({ index, chain: chain[index] ?? 0 }) ?? 0;
     const hasEntry = (voter: NodeId): boolean =>

@@ -15,12 +15,12 @@ export class Violation extends Error {
 
 export class Verdicts {
   first: Violation | undefined;
-  /** How often each event that the run should cover has occurred. */
+  /** Coverage counters: how often each event of interest, such as an election, has occurred in this run. */
   readonly counts = new Map<string, number>();
 
+  /** Adds a line to the run's event log. */
   readonly tell: (text: string) => void;
 
-  /** `tell` receives notable events for the run's event log. */
   constructor(tell: (text: string) => void = () => undefined) {
     this.tell = tell;
   }

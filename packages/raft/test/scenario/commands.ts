@@ -26,7 +26,7 @@ export const commands = {
 
   /**
    * `cluster n1=1,1,2 n2=1 n3= [set.preVote=off] ...` creates members. Each list gives the terms of
-   * the log entries after index 1.
+   * that member's log entries, starting at index 2. `set.` options override the Raft config.
    */
   cluster(scenario, args) {
     const config: Record<string, boolean | number> = {};

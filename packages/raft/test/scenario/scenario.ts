@@ -44,7 +44,10 @@ export class Scenario {
     this.#config = config;
   }
 
-  /** Adds a member whose `log` follows entry 1 of term 1, which represents the initial membership. */
+  /**
+   * Adds and starts a member. `log` gives the terms of its entries from index 2 on. Index 1 is a
+   * snapshot that holds the initial voters.
+   */
   add(id: NodeId, voters: readonly NodeId[], log: readonly Term[]): void {
     const snapshot = voters.length === 0 ? undefined : { index: 1, term: 1, voters };
     const entries = log.map((entryTerm, i) => entry(i + 2, entryTerm));

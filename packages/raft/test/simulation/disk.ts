@@ -1,6 +1,6 @@
 // The simulated disk of one member. Saves become durable atomically and in order, and several can
-// share one sync. A crash keeps a random prefix of the pending saves, since a write may complete
-// without being acknowledged, and loses the rest.
+// share one sync. A crash keeps a random prefix of the pending saves and loses the rest, because a
+// write can reach the disk before its completion is reported.
 import type { Prng } from '@corral/kit';
 import type { Entry, HardState, Message, Ready, Recovered, SnapshotMeta } from '../../src/index.js';
 import type { SimOptions } from './options.js';
@@ -58,7 +58,10 @@ export class Disk {
     return { hardState, snapshot: this.snapshot?.meta, entries: [...entries] };
   }
 
-  /** Starts saving a Ready. Returns true if it needs no sync and no earlier save is pending. */
+  /**
+   * Starts saving a Ready. Returns true if there is nothing to wait for: the Ready needs no sync
+   * and no earlier save is pending.
+   */
   save(ready: Ready, snapshot: StoredSnapshot | undefined): boolean {
     const { number, hardState, entries, messagesAfterSave } = ready;
     if (!ready.mustSync && this.#saves.length === 0) {

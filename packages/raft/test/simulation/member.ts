@@ -17,7 +17,10 @@ import type { StoredSnapshot } from './disk.js';
 import type { Packet } from './network.js';
 import type { Simulation } from './simulation.js';
 
-/** `minIndex` is the highest index applied by any member when the read was requested. */
+/**
+ * A read in progress. `minIndex` is the highest index that any member had applied when the read was
+ * requested. A lower read index would be stale.
+ */
 type PendingRead = { readonly minIndex: number };
 
 const snapshotsMax = 8;
@@ -114,8 +117,8 @@ export class Member {
   }
 
   /**
-   * Resumes after a pause. Deferred inputs normally run first, but sometimes a tick precedes them,
-   * as on a careless host.
+   * Resumes after a pause and runs the deferred inputs. Sometimes ticks first, to simulate a host
+   * that fires overdue timers before it handles pending input.
    */
   resume(): void {
     this.paused = false;
@@ -141,7 +144,10 @@ export class Member {
     });
   }
 
-  /** A follower forwards the read to its leader. The request may arrive much later, even across a partition. */
+  /**
+   * Requests a read. A follower forwards it to its leader, where it may arrive much later and even
+   * across a partition.
+   */
   read(id: number): void {
     const sim = this.#sim;
     const minIndex = sim.appliedMax;
@@ -242,7 +248,8 @@ export class Member {
   }
 
   #onSaved(number: number, messages: readonly Message[]): void {
-    // A paused member's disk keeps working, but the completion is deferred.
+    // The disk keeps working while the member is paused. `input` then defers the completion until
+    // the member resumes.
     this.input((core) => {
       core.saved(number);
       this.#send(messages);
@@ -334,7 +341,10 @@ export class Member {
     });
   }
 
-  /** Reflects an installed snapshot, which may be newer than the one on disk while it is being saved. */
+  /**
+   * The first index of the core's log. It can be ahead of the disk while a snapshot from the leader
+   * is still being saved.
+   */
   #firstLogIndex(): number {
     return Math.max(0, this.core?.status().firstIndex ?? 0);
   }

@@ -1,5 +1,5 @@
-// The entry point through which @corral/mutants runs the simulation against planted bugs. Its
-// presets bias the options toward schedules that are otherwise rare.
+// The entry point that @corral/mutants calls to run the simulation against a planted bug. Each
+// preset adjusts the simulation's options to make a rare situation more likely.
 import { RaftNode } from '../../src/index.js';
 import { Violation } from '../../src/testing/index.js';
 import { faultKinds } from './options.js';
@@ -72,13 +72,19 @@ function leftoversPreset(base: SimOptions): SimOptions {
   };
 }
 
-/** Five voters, where a deposed leader keeps a follower whose clients read. */
+/**
+ * Partitions a five-voter cluster, so that a deposed leader can be left with one follower that
+ * forwards reads to it.
+ */
 function minoritiesPreset(base: SimOptions): SimOptions {
   const everyMs = { ...noFaults, partition: 300 };
   return { ...oldLeadersPreset(base), voters: 5, everyMs };
 }
 
-/** Two voters, where the leader is removed and may crash at that moment. */
+/**
+ * A two-voter cluster with frequent membership changes and crashes, so that a leader may crash
+ * while it is being removed.
+ */
 function leavingLeadersPreset(base: SimOptions): SimOptions {
   return {
     ...base,
@@ -90,7 +96,7 @@ function leavingLeadersPreset(base: SimOptions): SimOptions {
   };
 }
 
-/** Few voters, with learners that get ahead of them. */
+/** A two-voter cluster with learners, slow disks and partitions, so that learners get ahead of the voters. */
 function learnersPreset(base: SimOptions): SimOptions {
   return {
     ...base,

@@ -82,7 +82,8 @@ export class Nemesis {
         leader?.input((core) => void core.transferLeadership(victim.id));
         break;
       case 'falseLeaderLost':
-        // The report is false, since no connection was lost. Safety must not depend on it.
+        // Report the leader as lost although it is alive. Safety must not depend on such reports
+        // being true.
         victim.input((core) => core.leaderLost(core.leader ?? victim.id));
         break;
       case 'campaign':
@@ -136,7 +137,10 @@ export class Nemesis {
     });
   }
 
-  /** Isolates the leader in one or both directions. Its incoming messages may be delayed instead. */
+  /**
+   * Cuts the leader's outgoing links, its incoming links, or both. Incoming messages may be delayed
+   * instead of dropped.
+   */
   #isolate(leader: Member, prng: Prng, durationMs: number): void {
     const { members, network } = this.#sim;
     const others = members.filter((member) => member !== leader && prng.next() < 0.9);
@@ -144,7 +148,8 @@ export class Nemesis {
     const cutsIncoming = prng.next() < 0.5;
     const delaysIncoming = !cutsIncoming && prng.next() < 0.7;
     for (const { id } of others) {
-      // Let the last heartbeats through, so that their replies can arrive late.
+      // Cut the outgoing link after a short delay, so that a few more heartbeats get out and their
+      // replies can arrive late.
       if (cutsOutgoing)
         this.#scheduleUnlessHealed(20 * prng.next(), () => network.cut(leader.id, id));
       if (cutsIncoming) network.cut(id, leader.id);

@@ -1,6 +1,6 @@
-// The options that each seed chooses at random: cluster size, core settings, and which faults are
-// enabled and how often they occur. This is swarm testing. With all faults always enabled, most
-// bugs would be masked by other faults.
+// The options that each seed chooses at random: cluster size, core settings, and fault frequencies.
+// Each seed enables only some kinds of faults (swarm testing), because with all of them enabled,
+// one fault often hides the bug that another would expose.
 import type { Prng } from '@corral/kit';
 import { defaultConfig } from '../../src/index.js';
 import type { RaftConfig } from '../../src/index.js';

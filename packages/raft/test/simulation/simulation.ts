@@ -172,7 +172,8 @@ export class Simulation {
   #checkLiveness(): void {
     const { electionTicks } = this.options.core;
     const timeoutMs = electionTicks * this.options.tickMs;
-    // With a window of one small message, each entry takes a round trip and a sync.
+    // Allow extra time per entry: with the smallest in-flight window, each entry takes a round trip
+    // and a sync.
     const deadline = this.now + 60 * timeoutMs + 1_000 + 120 * this.checker.committed.length;
     const isProbeDone = this.workload.startLivenessProbe();
     while (this.now < deadline) {
@@ -183,9 +184,10 @@ export class Simulation {
     if (reason !== undefined) throw new Violation('liveness', reason);
     const { term } = this.leader!.core!;
     const { preVote, checkQuorum } = this.options.core;
-    // A removed member that keeps campaigning raises its term. Without PreVote and CheckQuorum, it
-    // can depose any leader (4.2.3). With CheckQuorum alone, it can still do so once, when the
-    // leader notifies it of its removal.
+    // Check that the leader stays in place, unless a removed member could depose it. Such a member
+    // keeps campaigning and raises its term. Without PreVote and CheckQuorum it can depose any
+    // leader (4.2.3). With CheckQuorum alone it can still do so once, when the leader notifies it
+    // of its removal.
     const hasFixedMembership = this.options.everyMs.membership === Infinity;
     if (preVote || (checkQuorum && hasFixedMembership)) this.#runUntil(this.now + 5 * timeoutMs);
     if (this.leader?.core?.term !== term) {

@@ -1,5 +1,6 @@
-// Commands that modify the store. They come from the replicated log, so they must be deterministic.
-// For example, an expiration is an absolute time computed by the member that received the request.
+// Commands that modify the store. They come from the replicated log and must have the same effect
+// on every member. An expiration is therefore an absolute time, computed by the member that
+// received the request.
 
 import type { StoreError } from './errors.js';
 import type { Event } from '../tree/event.js';

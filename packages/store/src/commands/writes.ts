@@ -20,7 +20,7 @@ export type Change = {
   readonly event: Event;
   /** The directory that was removed, if watchers below it must be notified. */
   readonly detached: TreeNode | undefined;
-  /** The names that were below the removed directory. */
+  /** The names of the removed directory's descendants. */
   readonly removedNames: RemovedNames | undefined;
 };
 export type Rejection = {
@@ -149,8 +149,8 @@ function compareAndDelete(
   const key = cleanPath(command.path);
   const node = tree.find(key);
   if (node === undefined) return rejectMissing(tree, key);
-  // etcd reports an empty cause for its root here, because the key is empty once its prefix is
-  // stripped.
+  // Like etcd, report an empty cause for a namespace root. etcd strips the namespace prefix from
+  // the key, which leaves nothing.
   if (node.value === undefined) return reject(102, tree.isReadOnly(node) ? '' : key);
   const mismatch = describeMismatch(node, command);
   if (mismatch !== undefined) return reject(101, mismatch);
@@ -190,7 +190,10 @@ function removeNode(
   };
 }
 
-/** Describes the failed comparisons, value first. Returns undefined if all of them hold. */
+/**
+ * Formats the failed comparisons as in etcd's "Compare failed" cause, such as "[a != b] [1 != 2]".
+ * Returns undefined if all comparisons hold.
+ */
 function describeMismatch(
   node: TreeNode,
   expected: { readonly prevValue: string | undefined; readonly prevIndex: number },

@@ -1,4 +1,4 @@
-// Reads exact byte counts from chunks of any size, because a snapshot may be split at any position.
+// Reads an exact number of bytes at a time from a sequence of chunks of any size.
 export class ChunkSource {
   readonly #chunks: Iterator<Uint8Array>;
   #current: Uint8Array = new Uint8Array(0);

@@ -35,7 +35,7 @@ export function readUtf8(bytes: Uint8Array, start: number, end: number): string 
   return unitsToString(bytes, start, end);
 }
 
-/** Small enough to pass as an argument list without overflowing the stack. */
+/** Number of code units to pass to one `String.fromCharCode` call. More arguments could overflow the stack. */
 const unitsPerCall = 4096;
 
 function codePointAt(text: string, index: number, unit: number): number {
@@ -91,8 +91,8 @@ function readNonAscii(bytes: Uint8Array, start: number, end: number): string | u
 const minCodePoints = [0, 0x80, 0x800, 0x10000];
 
 /**
- * One reusable array for each short length. Most keys and values are short, and creating a subarray
- * would cost more than decoding them.
+ * Reusable arrays of code units for decoding short strings, indexed by string length. Most keys and
+ * values are short, and creating a subarray would cost more than decoding them.
  */
 const scratchArrays = Array.from({ length: 65 }, (_, length) => new Array<number>(length).fill(0));
 

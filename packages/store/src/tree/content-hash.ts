@@ -1,8 +1,9 @@
 // A 128-bit hash of a store's content, used to detect diverged members. It is not cryptographic:
 // anyone who chooses keys and values can create collisions.
 //
-// Each node is hashed with its key and fields, and the hashes are summed per lane. Addition is
-// commutative, so the order of a directory's children does not matter and nothing has to be sorted.
+// The hash consists of four 32-bit lanes. Each node is hashed with its key and fields, and the
+// results are summed per lane. Addition is commutative, so the order of a directory's children does
+// not matter and nothing has to be sorted.
 import type { TreeNode } from './node.js';
 
 /** Hashes the store index and all nodes to 32 hex digits. */
@@ -12,8 +13,8 @@ export function contentHash(root: TreeNode, index: number): string {
   const scratch = new DataView(new ArrayBuffer(8));
   mixNumber(initLanes(lanes), index, scratch);
   addLanes(sum, finalize(lanes));
-  // Children continue from the hash state after their directory's key, so that deep trees do not
-  // hash the same prefixes repeatedly.
+  // Each stack entry keeps the hash state of the directory's key. Children continue from that
+  // state, so that deep trees do not hash the same key prefix repeatedly.
   const stack = [{ directory: root, state: initLanes(new Uint32Array(4)) }];
   for (let frame = stack.pop(); frame !== undefined; frame = stack.pop()) {
     for (const node of frame.directory.children?.values() ?? []) {
@@ -27,7 +28,10 @@ export function contentHash(root: TreeNode, index: number): string {
   return Array.from(sum, (lane) => lane.toString(16).padStart(8, '0')).join('');
 }
 
-/** The flags distinguish an empty file from a directory, and no TTL from an expiration of 0. */
+/**
+ * Mixes in a node's fields. The leading flags distinguish an empty file from a directory, and no
+ * TTL from an expiration of 0.
+ */
 function mixFields(lanes: Uint32Array, node: TreeNode, scratch: DataView): void {
   mixWord(lanes, (node.value === undefined ? 1 : 2) + (node.ttl === undefined ? 4 : 8));
   mixString(lanes, node.value ?? '');
@@ -45,8 +49,8 @@ function initLanes(lanes: Uint32Array): Uint32Array {
 }
 
 /**
- * Each lane mixes in the word and the neighboring lane, so that the four lanes are not just repeats
- * of one hash.
+ * Mixes a 32-bit word into all four lanes. Each lane also depends on its neighbor, so that the
+ * lanes act as one 128-bit state.
  */
 function mixWord(lanes: Uint32Array, word: number): void {
   const [a = 0, b = 0, c = 0, d = 0] = [lanes[0], lanes[1], lanes[2], lanes[3]];
@@ -57,7 +61,10 @@ function mixWord(lanes: Uint32Array, word: number): void {
   lanes[3] = first ^ Math.imul(d ^ word, 0xa1e38b93);
 }
 
-/** Mixes in the length first, to separate adjacent strings, then two UTF-16 code units per word. */
+/**
+ * Mixes in a string, two UTF-16 code units at a time. The length goes first, so that ("ab", "c")
+ * and ("a", "bc") hash differently.
+ */
 function mixString(lanes: Uint32Array, text: string): void {
   mixWord(lanes, text.length);
   let i = 0;

@@ -1,6 +1,5 @@
-// Streams the result of a read one part at a time, in output order, as of the moment the listing
-// started. Each step costs at most one small value and one name, regardless of the size of the
-// tree.
+// Lists a directory incrementally, one node at a time in output order, as it was when the listing
+// started. The cost of each step is small and does not depend on the size of the tree.
 import type { NodeView } from './event.js';
 import type { NodeContent, TreeNode } from './node.js';
 import { childKey, isHiddenName } from './path.js';
@@ -11,22 +10,23 @@ import { toNodeView } from './node-views.js';
 export type ListingOptions = { readonly recursive: boolean; readonly sorted: boolean };
 
 /**
- * `begin` and `end` parts enclose a directory's children. A `leaf` is a file, or a directory whose
- * children are not listed.
+ * One step of a listing. `at` is `begin` before a directory's children and `end` after them. It is
+ * `leaf` for a file, or for a directory whose children are not listed.
  */
 export type ListingPart = { readonly at: 'leaf' | 'begin' | 'end'; readonly node: NodeView };
 
 /** An incremental read. Either consume it completely or call `end`. */
 export interface Listing {
   /**
-   * Returns the next part, or undefined when the listing is finished. A number means that no part
-   * is ready yet, and gives the number of small steps of work done.
+   * Returns the next part, or undefined when the listing is finished. If the call only did
+   * preparatory work, such as sorting, it returns the approximate cost of that work as a number.
+   * Call it again then.
    */
   next(): ListingPart | number | undefined;
   /**
-   * Pins the current state of the tree. Without this, the listing must be consumed before the next
-   * command. If pinning retains too much memory, `onLost` is called and the listing is aborted
-   * before it is complete.
+   * Pins the current state of the tree, so that the listing can continue while commands run.
+   * Without this, it must be consumed before the next command. If the pinned state retains too much
+   * memory, the listing is aborted and `onLost` is called.
    */
   hold(onLost: () => void): void;
   /** Releases the listing. Safe to call after it has finished. */

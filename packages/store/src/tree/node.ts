@@ -4,7 +4,7 @@
 
 export type Children = Map<string, TreeNode>;
 
-/** The epoch of nodes that always exist: the root and the namespace roots. */
+/** The `TreeNode.epoch` of the root and the namespace roots, which every read view includes. */
 export const builtinEpoch = -1;
 
 /** A node's data, apart from its position in the tree. */

@@ -61,8 +61,8 @@ export function compareNames(left: string, right: string): number {
  * string alive, so a short name could retain the whole request that it came from.
  */
 export function detachString(name: string): string {
-  // V8 already copies substrings shorter than 13 code units. Very long names are not worth passing
-  // as an argument list.
+  // Skip short names, because V8 already copies substrings below 13 code units. Also skip very long
+  // ones, which would need a huge argument list.
   if (name.length < 13 || name.length > 1024) return name;
   const units = new Array<number>(name.length);
   for (let i = 0; i < name.length; i += 1) units[i] = name.charCodeAt(i);
@@ -76,7 +76,10 @@ function isClean(path: string): boolean {
   return !path.includes('//') && !path.includes('/.');
 }
 
-/** Orders surrogates after U+E000..U+FFFF, because they encode higher code points. */
+/**
+ * Maps a UTF-16 code unit to a value that sorts in code point order. Surrogates move above
+ * U+E000..U+FFFF, because they encode higher code points.
+ */
 function codePointRank(unit: number): number {
   if (unit < 0xd800) return unit;
   return unit < 0xe000 ? unit + 0x2000 : unit - 0x800;

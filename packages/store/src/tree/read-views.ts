@@ -28,8 +28,8 @@ export class ReadViewRegistry {
   #savedBytes = 0;
 
   /**
-   * A view with an `onLost` callback is evicted once more than `bytesMax` bytes have been saved
-   * since it was opened.
+   * `bytesMax` limits the old state that is saved for a view. A view that exceeds it is evicted,
+   * provided that it has an `onLost` callback.
    */
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax;
@@ -67,7 +67,7 @@ export class ReadViewRegistry {
     this.#chargeBytes(node.value);
   }
 
-  /** Accounts for the memory of a descendant of a removed node. */
+  /** Counts a descendant of a removed directory toward the memory limit, because open views keep it alive. */
   chargeRemovedDescendant(node: TreeNode): void {
     if (node.epoch < this.epoch) this.#chargeBytes(node.value);
   }
@@ -115,7 +115,7 @@ export class ReadView {
     this.#onClose = onClose;
   }
 
-  /** True if the node existed when the view was opened, provided that its directory did. */
+  /** True if the node was created before this view was opened. Assumes that the node's directory is in the view. */
   has(node: TreeNode): boolean {
     return node.epoch < this.#epoch;
   }

@@ -1,6 +1,8 @@
-// The names below a removed directory, which the event history needs to serve watches on them.
-// Removal takes constant time, because the subtree is left intact and walked incrementally
-// afterward. The walk reports each node as removed (see `Tree.tidy`), then releases the subtree.
+// The names below a removed directory. The event history needs them to tell whether a past removal
+// matches a watch on one of the descendants.
+// The removal itself takes constant time, because the subtree is left intact and walked
+// incrementally afterward (see `Tree.tidy`). The walk calls `onRemoved` for each node, then
+// releases the subtree.
 import type { TreeNode } from './node.js';
 
 export class RemovedNames {
@@ -28,7 +30,7 @@ export class RemovedNames {
     return names;
   }
 
-  /** Walks up to `nodes` more nodes. Returns true when the walk has finished. */
+  /** Walks up to `nodesMax` more nodes. Returns true when the walk has finished. */
   step(nodes: number): boolean {
     if (this.#root === undefined) return true;
     const names: string[] = [];
@@ -53,9 +55,8 @@ export class RemovedNames {
   }
 
   /**
-   * Serializes the subtree in preorder, separated by slashes. Each name is followed by its
-   * descendants and then by an empty name. Unlike a list of paths, this stays linear in size
-   * however deep the tree is.
+   * Serializes the names in preorder, separated by slashes. An empty name closes each node, after
+   * its descendants. Unlike a list of paths, this stays linear in size however deep the tree is.
    */
   pack(): string {
     this.step(Infinity);

@@ -1,5 +1,6 @@
 // Iterates over a directory's nodes in name order, in small steps regardless of the directory's
-// size. It sorts one run at a time, then merges the runs as they are read.
+// size. This is a merge sort: it sorts fixed-size slices (runs) one at a time, then merges them as
+// nodes are read.
 import type { TreeNode } from './node.js';
 import { compareNames } from './path.js';
 
@@ -19,8 +20,8 @@ export class SortedNodes {
   }
 
   /**
-   * Returns the next node. While runs are still being sorted, returns the approximate number of
-   * comparisons made instead.
+   * Returns the next node in name order, or undefined at the end. The first calls each sort one
+   * run, and return the approximate number of comparisons instead of a node.
    */
   next(): TreeNode | number | undefined {
     if (this.#sortedCount < this.#nodes.length) {

@@ -14,7 +14,10 @@ const readViewBytesMax = 256 * 1024 * 1024;
 
 export class Tree {
   readonly root: TreeNode;
-  /** May contain removed nodes until `tidy` has processed them. See `nextToExpire`. */
+  /**
+   * The nodes that have an expiration. Also contains the descendants of removed directories until
+   * `tidy` has cleaned them up. `nextToExpire` skips those.
+   */
   readonly expiring = new TtlHeap();
   readonly readViews = new ReadViewRegistry(readViewBytesMax);
   readonly #readOnlyNodes = new Set<TreeNode>();
@@ -87,7 +90,10 @@ export class Tree {
     return this.#attach(parent, detachString(name), value, index, this.readViews.epoch);
   }
 
-  /** Adds a node from a snapshot. Its name needs no copy, because it is not a substring of a longer string. */
+  /**
+   * Adds a node that was read from a snapshot. Unlike `add`, it skips `detachString`, because a
+   * decoded name does not keep a longer string alive.
+   */
   load(parent: TreeNode, name: string, content: NodeContent): TreeNode {
     const node = this.#attach(
       parent,
@@ -100,10 +106,7 @@ export class Tree {
     return node;
   }
 
-  /**
-   * Sets the indexes and expiration of a restored node, such as a directory that was created
-   * earlier for its children.
-   */
+  /** Sets the indexes and expiration of a node that is being restored or imported. */
   setMetadata(node: TreeNode, content: NodeContent): void {
     node.createdIndex = content.createdIndex;
     node.modifiedIndex = content.modifiedIndex;

@@ -78,8 +78,8 @@ export class TtlHeap {
 
 /**
  * Orders by expiration, then `createdIndex`, then depth. Nodes with the same `createdIndex` were
- * created by one command and so lie on one path. The topmost expires first and removes the others
- * with it.
+ * created by one command, so one is an ancestor of the other. The ancestor expires first, which
+ * also removes the descendant.
  */
 function isBefore(left: TtlEntry, right: TtlEntry): boolean {
   if (left.expiration !== right.expiration) return left.expiration < right.expiration;

@@ -120,7 +120,10 @@ export class WatchHub {
     if (detached !== undefined) this.#notifyBelow(trieNode, detached, event);
   }
 
-  /** Walks the watcher trie and the removed subtree together, along the paths that they share. */
+  /**
+   * Notifies the watchers of nodes that were inside a removed directory, by walking the watcher
+   * trie and the removed subtree together.
+   */
   #notifyBelow(start: TrieNode, detached: TreeNode, event: Event): void {
     const stack: { readonly trieNode: TrieNode; readonly node: TreeNode }[] = [
       { trieNode: start, node: detached },
@@ -151,7 +154,7 @@ export class WatchHub {
   }
 }
 
-/** Applies the matching rule from the top of this file to a past event. */
+/** True if a past event matches the watcher. The matching rule is described at the top of this file. */
 export function matchesRecord(
   watcher: { readonly path: string; readonly recursive: boolean },
   record: HistoryRecord,

@@ -6,7 +6,7 @@ export type Span = {
   readonly first: number;
   /** 0 for a single value. */
   readonly step: number;
-  /** Undefined means until the end of the month. */
+  /** The end of the range. Undefined means that it runs to the end of the month. */
   readonly last: number | undefined;
 };
 
@@ -45,7 +45,7 @@ const shorthands: Readonly<Record<string, string>> = {
 };
 
 const dayNames = ['sunday', 'monday', 'tuesday', 'wednesday', 'thursday', 'friday', 'saturday'];
-/** The week starts on Monday, so Sat..Mon is not a valid range. */
+/** Weekday numbers in the order that ranges use. The week starts on Monday, so Sat..Mon is invalid. */
 const week = [1, 2, 3, 4, 5, 6, 0];
 
 const dayPattern = `(?:${dayNames.map((name) => `${name}|${name.slice(0, 3)}`).join('|')})`;
@@ -60,7 +60,7 @@ const calendarPattern = new RegExp(
   'i',
 );
 
-/** Returns undefined if `text` is not a valid calendar expression. */
+/** Parses an expression such as "Mon *-*-* 04:00". Returns undefined if it is invalid. */
 export function parseCalendar(text: string): Calendar | undefined {
   const { rest, zone } = splitZone(text);
   const epoch = /^@(\d{1,10})$/.exec(text)?.[1];
@@ -123,15 +123,15 @@ type Bounds = {
   readonly from: number;
   readonly to: number;
   /**
-   * The multiplier from the written value to the stored one. Only seconds have one, as only they
-   * can be fractional.
+   * The factor that converts a parsed value to the stored unit. Only seconds use it, because they
+   * can be fractional and are stored as microseconds.
    */
   readonly scale?: number;
   readonly isYear?: boolean;
   readonly fromEnd?: boolean;
 };
 
-/** Returns undefined if a value is out of bounds. */
+/** Parses one field, such as "1,5..10/2" or "*". Returns undefined if a value is out of bounds. */
 function parseList(text: string, bounds: Bounds): readonly Span[] | undefined {
   const { from, to, scale = 1, fromEnd = false } = bounds;
   if (text === '*') return [{ first: from, step: scale, last: to }];
@@ -155,7 +155,7 @@ function parseSpan(text: string, { scale = 1, isYear = false }: Bounds): Span {
   return { first, step: end === first ? 0 : stepSize, last: end };
 }
 
-/** Whether the span lies within the bounds, with room for at least one step. */
+/** Whether the span lies within the bounds. A repeating span must also match at least two values. */
 function isWithin({ first, step, last }: Span, { from, to, fromEnd = false }: Bounds): boolean {
   if (!(first >= from && first <= to && step <= to - from)) return false;
   if (last !== undefined) return last <= to && first + step <= last;

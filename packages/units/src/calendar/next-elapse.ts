@@ -24,7 +24,8 @@ export function nextElapse(
     if (wallUs === undefined) return undefined;
     const instant = toInstant(wallUs, zone, afterUs);
     if (instant !== undefined) return instant / 1000;
-    // A clock change skipped this wall time. Clocks change on full minutes, so try the next minute.
+    // This wall-clock time does not exist, because a clock change skipped it. Clocks change on full
+    // minutes, so try the next minute.
     from = (Math.floor(wallUs / minuteUs) + 1) * minuteUs;
   }
 }
@@ -54,8 +55,8 @@ function matchesDay({ weekdays, years, months, days, fromEnd }: Calendar, date: 
 }
 
 /**
- * Converts a span that counts from the end of the month. In a 31-day month, the last days 1..3 are
- * the 29th to the 31st.
+ * Converts a span of days counted from the end of the month to ordinary days of the month. For
+ * example, 1..3 becomes 29..31 in a 31-day month.
  */
 function countFromMonthStart({ first, step, last }: Span, length: number): Span {
   const mirroredFirst = length + 1 - first;

@@ -9,8 +9,8 @@ export function toWallTime(instantUs: number, zone: string): number {
 }
 
 /**
- * Returns the first instant after `afterUs` at which the clock shows `wallUs`, which can occur
- * twice. Returns undefined if there is none, as in the hour that daylight saving time skips.
+ * Returns the first instant after `afterUs` at which the clock shows `wallUs`. Daylight saving time
+ * can repeat a wall-clock time or skip it. Returns undefined if there is no such instant.
  */
 export function toInstant(wallUs: number, zone: string, afterUs: number): number | undefined {
   const dayUs = 86_400_000_000;
@@ -68,7 +68,7 @@ export function isZone(name: string): boolean {
   }
 }
 
-/** Returns the node's time zone, which the target of its /etc/localtime link names. (localtime(5)) */
+/** Returns the node's time zone, taken from the target of its /etc/localtime link. (localtime(5)) */
 export function localZone(root: string): string {
   const name = /\/zoneinfo\/(.+)$/.exec(readLocaltimeLink(root) ?? '')?.[1];
   return name !== undefined && isZone(name) ? name : 'UTC';

@@ -1,5 +1,5 @@
-// The Condition… and Assert… checks that a process node supports. (systemd.unit(5), CONDITIONS AND
-// ASSERTS)
+// The Condition… and Assert… checks that are supported on nodes of the process runtime.
+// (systemd.unit(5), CONDITIONS AND ASSERTS)
 import {
   accessSync,
   constants,
@@ -17,7 +17,7 @@ import { parseBoolean } from '../files/unit-file.js';
 import { isFirstBoot } from './first-boot.js';
 
 type CheckInput = {
-  /** The host path of `subject`, if `subject` is a path. */
+  /** Where `subject` is located on the host. Only meaningful for checks whose subject is a path. */
   readonly hostPath: string;
   readonly subject: string;
   readonly root: string;
@@ -25,11 +25,11 @@ type CheckInput = {
 };
 type Check = {
   readonly holds: (input: CheckInput) => boolean;
-  /** Describes the outcome for a message. `verb` is "is" or "is not". */
+  /** Formats the outcome for a message, such as "/a is not a directory". `verb` is "is" or "is not". */
   readonly describe: (subject: string, verb: string) => string;
 };
 
-/** Keyed by the option name without its Condition or Assert prefix. */
+/** The supported checks, keyed by option name without the Condition or Assert prefix. */
 export const checks: ReadonlyMap<string, Check> = new Map<string, Check>([
   ['PathExists', pathCheck('there', pathExists)],
   ['PathExistsGlob', pathCheck('there', (_, { root, subject }) => matchesGlob(root, subject))],
@@ -46,11 +46,12 @@ export const checks: ReadonlyMap<string, Check> = new Map<string, Check>([
     pathCheck('a non-empty directory', (hostPath) => readdirSync(hostPath).length > 0),
   ],
   ['Host', valueCheck('the host name', (subject, { hostname }) => hostname === subject)],
-  // A node's manager counts as root, regardless of which user runs the cluster.
+  // A node's unit manager counts as root, regardless of which user runs the cluster.
   ['User', valueCheck('the user', (subject) => ['root', '0', '@system'].includes(subject))],
   ['Group', valueCheck('the group', (subject) => ['root', '0'].includes(subject))],
   ['Architecture', valueCheck('the architecture', matchesArchitecture)],
-  // Report a container, as Docker nodes do. Neither kind of node has its own hardware or kernel.
+  // Claim to be a container, as Docker nodes do. Like them, a process node has no hardware or
+  // kernel of its own.
   [
     'Virtualization',
     valueCheck('the virtualization', (text) => text === 'container' || parseBoolean(text) === true),
@@ -60,7 +61,7 @@ export const checks: ReadonlyMap<string, Check> = new Map<string, Check>([
   ['FirstBoot', booleanCheck('this', 'the first boot of the node', isFirstBoot)],
   ['PathIsReadWrite', pathCheck('writable', isWritable)],
   ['PathIsSocket', pathCheck('a socket', (hostPath) => statSync(hostPath).isSocket())],
-  // Disk encryption happens below the layer that a node can see.
+  // Always false, because a node cannot see whether the underlying disk is encrypted.
   ['PathIsEncrypted', pathCheck('encrypted', () => false)],
   ['KernelVersion', valueCheck('the kernel version', (text) => matchesVersion(release(), text))],
   ['KernelModuleLoaded', valueCheck('a loaded kernel module', isModuleLoaded)],
@@ -113,7 +114,10 @@ function valueCheck(
   };
 }
 
-/** A check whose subject is a boolean, which must equal the result of `isTrue`. */
+/**
+ * Creates a check such as ConditionACPower=yes, which passes if the option's boolean value equals
+ * the result of `isTrue`.
+ */
 function booleanCheck(noun: string, description: string, isTrue: (root: string) => boolean): Check {
   return {
     holds: ({ subject, root }) => parseBoolean(subject) === isTrue(root),
@@ -123,8 +127,8 @@ function booleanCheck(noun: string, description: string, isTrue: (root: string) 
 }
 
 /**
- * Whether `path` is in a directory of programs or their support files. These come from the host if
- * the node lacks them.
+ * Whether `path` is under /usr, /bin, /sbin or /lib. Such paths hold programs and their support
+ * files, and fall back to the host if the node lacks them.
  */
 export function isHostSystemPath(path: string): boolean {
   return /^\/(usr|bin|sbin|lib\w*)\//.test(path);
@@ -158,7 +162,7 @@ function hasKernelArgument(subject: string): boolean {
   return args.some((arg) => arg === subject || arg.startsWith(`${subject}=`));
 }
 
-/** A machine that reports no AC adapter counts as being on AC power. */
+/** Whether the host is on AC power. A host that reports no AC adapter is assumed to be. */
 function isOnAcPower(): boolean {
   const dir = '/sys/class/power_supply';
   if (!pathExists(dir)) return true;
@@ -187,7 +191,7 @@ function isModuleLoaded(name: string): boolean {
   return existsSync(`/sys/module/${name.replaceAll('-', '_')}`);
 }
 
-/** `text` is a glob pattern or a list of comparisons such as ">=4.2 <6". All of them must hold. */
+/** Whether `version` satisfies every term in `text`. A term is a glob pattern or a comparison such as ">=4.2". */
 function matchesVersion(version: string, text: string): boolean {
   return text.split(/\s+(?=[<>=!*\w])/).every((comparison) => {
     const [, operator = '', expected = ''] = /^(<=|>=|<|>|==?|!=)?\s*(.*)$/.exec(comparison) ?? [];
@@ -197,7 +201,7 @@ function matchesVersion(version: string, text: string): boolean {
   });
 }
 
-/** The default operator is ">=". */
+/** Whether `amount` satisfies a comparison such as "<4G". The default operator is ">=". */
 function compare(amount: number, text: string, parse: (text: string) => number): boolean {
   const [, operator = '>=', expected = ''] = /^(<=|>=|<|>|==?|!=)?\s*(.*)$/.exec(text) ?? [];
   return satisfiesOperator(amount - parse(expected), operator);
@@ -225,7 +229,10 @@ function parseBytes(text: string): number {
   return Number(number) * 1024 ** ' KMGT'.indexOf(unit || ' ');
 }
 
-/** `text` lists comparisons such as "ID=coreos" or "VERSION_ID>=12". All of them must hold. */
+/**
+ * Whether the node's os-release file satisfies every comparison in `text`, such as "ID=coreos" or
+ * "VERSION_ID>=12".
+ */
 function matchesOsRelease(text: string, root: string): boolean {
   const hostPath = ['/etc/os-release', '/usr/lib/os-release']
     .map((path) => resolveInRoot(root, path))
@@ -246,8 +253,8 @@ function matchesOsRelease(text: string, root: string): boolean {
 }
 
 /**
- * `text` is a limit such as "20%" or "20%/1min". The share of that period in which tasks stalled on
- * the resource must not exceed it. (proc(5))
+ * Whether the pressure on `resource` is within a limit such as "20%" or "20%/1min". Pressure is the
+ * share of time that tasks spent stalled on the resource. (proc(5))
  */
 function isPressureWithinLimit(resource: string, text: string): boolean {
   const averageByPeriod: Readonly<Record<string, string>> = {

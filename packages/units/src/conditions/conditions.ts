@@ -15,8 +15,8 @@ export type CheckContext = {
 const shippedUnitDir = '/usr/lib/systemd/system/';
 
 /**
- * Returns the reason why the unit must not start, or undefined if all checks pass. A "!" prefix
- * negates a check. Among the checks prefixed with "|", one passing is enough. Throws UnitError
+ * Returns the reason why the unit must not start, or undefined if its checks pass. A "!" prefix
+ * negates a check. Of the checks prefixed with "|", at least one must pass. Throws UnitError
  * E_UNIT_UNSUPPORTED if the outcome depends on a check that a process node cannot evaluate.
  */
 export function findUnmetCheck(

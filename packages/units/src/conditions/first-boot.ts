@@ -1,5 +1,5 @@
-// Detects a node's first boot from its root directory, and sets the same flag file as systemd so
-// that programs can check it.
+// Detects whether a node is booting for the first time. If so, creates the same flag file as
+// systemd, which programs can check.
 import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { pathExists, resolveInRoot } from '../files/root-paths.js';
@@ -8,11 +8,15 @@ const firstBootFlagPath = '/run/systemd/first-boot';
 const bootedMarkerPath = '/var/lib/systemd/booted';
 const etcdDataDir = '/var/lib/etcd2';
 
-/** Call this once per boot. An interrupted first boot still counts as the first. */
+/**
+ * Sets the first-boot flag on a node's first boot, and clears it on later ones. Call it once per
+ * boot. The first boot counts even if it is interrupted.
+ */
 export function recordBoot(root: string): void {
   const flagFile = resolveInRoot(root, firstBootFlagPath);
   const markerFile = resolveInRoot(root, bootedMarkerPath);
-  // Roots created by older versions have no marker, but they do have etcd data.
+  // A root directory from an older version has no marker file, so etcd data also indicates an
+  // earlier boot.
   const isFirst = !pathExists(markerFile) && !hasContent(resolveInRoot(root, etcdDataDir));
   if (!pathExists(markerFile)) touch(markerFile);
   if (isFirst) touch(flagFile);

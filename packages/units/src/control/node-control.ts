@@ -1,5 +1,5 @@
-// The control interface that a node without systemd offers its programs, covering units, unit files
-// and logs. The supervisor uses it in-process, and the node's programs reach it over a socket.
+// The interface for managing the units, unit files and logs of a node without systemd. The
+// supervisor uses it in-process, and the node's programs reach it over a socket.
 import type { UnitFiles } from '../files/unit-file-commands.js';
 import type { UnitManager } from '../manager/unit-manager.js';
 import type { UnitLogs } from './unit-logs.js';
@@ -11,7 +11,10 @@ export type NodeControl = {
   readonly power: NodePower;
 };
 
-/** Both methods resolve once the shutdown has started, because the caller terminates with the node. */
+/**
+ * Reboots or powers off the node. Both methods resolve as soon as the shutdown starts, because the
+ * caller runs on the node and will not see it finish.
+ */
 export interface NodePower {
   reboot(): Promise<void>;
   turnOff(): Promise<void>;

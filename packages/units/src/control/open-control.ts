@@ -1,5 +1,5 @@
-// The client through which a node's programs reach its units, unit files and logs, either over the
-// node's control socket or through its systemd.
+// The client that programs on a node use to manage its units, unit files and logs. It talks to the
+// node's control socket, or to systemd if the node has it.
 import { existsSync } from 'node:fs';
 import { CallError, errorMessage, sendCall, systemErrorCode } from '@corral/kit';
 import type { Call } from '@corral/kit';
@@ -14,7 +14,10 @@ import type { NodeControl } from './node-control.js';
 type Environment = Readonly<Record<string, string | undefined>>;
 
 export const controlVariable = 'CORRAL_UNITS';
-/** The socket's path inside the node's root, for programs that may have lost their environment variables. */
+/**
+ * The control socket's path as seen from inside the node. It is the fallback for programs that do
+ * not inherit CORRAL_UNITS.
+ */
 export const controlSocket = '/run/corral/units/socket';
 
 /**
@@ -26,14 +29,14 @@ export function localUnitManager(environment: Environment): UnitManager {
   return path === undefined ? systemctlUnitManager() : openControl(path).units;
 }
 
-/** Returns undefined if the machine or node runs systemd. */
+/** Returns the path of the node's control socket, or undefined if systemd manages the units. */
 export function findControlSocket(environment: Environment): string | undefined {
   const configuredPath = environment[controlVariable];
   if (configuredPath !== undefined && configuredPath !== '') return configuredPath;
   return existsSync(controlSocket) ? controlSocket : undefined;
 }
 
-/** Does not connect until the first method call. */
+/** Creates a client for the control socket at `path`. It does not connect until the first method call. */
 export function openControl(path: string): NodeControl {
   const request = async <T>(method: string, params: Call['params'] = {}): Promise<T> => {
     try {
@@ -53,14 +56,14 @@ export function openControl(path: string): NodeControl {
       unload: (unit) => request('unload', { unit }),
       start: (unit) => request('start', { unit }),
       stop: (unit) => request('stop', { unit }),
-      // On the wire, an empty argument list means all units.
+      // Handle an empty list locally, because the server would take it to mean all units.
       states: (units) => (units?.length === 0 ? Promise.resolve([]) : request('states', { units })),
       onChange: (listener) => {
         const controller = new AbortController();
         const onEvent = (unit: unknown): void => listener(unit as UnitStatus);
         const watch = (): Call => ({ method: watchCall, params: {} });
         const options = { onEvent, signal: controller.signal, form: callForm(watchCall) };
-        // Ignore errors. If the node goes down, its programs go down with it.
+        // The watch fails when the node shuts down. Ignore that, because this program is stopped too.
         sendCall(path, watch, options).catch(() => undefined);
         return () => controller.abort();
       },

@@ -68,7 +68,10 @@ function streamChanges({ units }: NodeControl, _: CallParams, context: CallConte
   });
 }
 
-/** Creates the socket's directory, which must hold nothing else. */
+/**
+ * Serves `control` on a Unix socket at `path`. The socket's directory is created and made private,
+ * so it must hold nothing else.
+ */
 export function serveControl(control: NodeControl, path: string): Promise<CallServer> {
   mkdirSync(dirname(path), { recursive: true });
   chmodSync(dirname(path), 0o700);

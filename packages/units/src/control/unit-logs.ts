@@ -8,8 +8,8 @@ export interface UnitLogs {
   /** Lists the units that have a log. */
   names(): Promise<readonly string[]>;
   /**
-   * Reads up to 256 KiB starting at byte offset `from`. A negative `from` counts from the end. A
-   * file shorter than `from` has been started afresh, and is read from the beginning.
+   * Reads up to 256 KiB starting at byte offset `from`. A negative `from` counts from the end. If
+   * the file is shorter than `from`, the log has been reset, so reading starts at the beginning.
    */
   read(unit: string, from: number): Promise<LogChunk>;
 }
@@ -17,7 +17,7 @@ export interface UnitLogs {
 type LogChunk = {
   /** The chunk's byte offset in the file. */
   readonly from: number;
-  /** Base64-encoded, because a chunk may start or end in the middle of a character. */
+  /** The data in base64, because a chunk may start or end in the middle of a character. */
   readonly bytes: string;
   /** The size of the whole file. */
   readonly size: number;

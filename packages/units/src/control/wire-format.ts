@@ -1,6 +1,7 @@
 // The wire format of calls between a node's programs and its unit manager. A request is {"call",
-// "words"}, and each response line is {"value"} or {"error"}. The format must not change, because
-// running nodes and node systems may be of another version.
+// "words"}, where "words" holds the arguments. Each response line is {"value"} or {"error"}. The
+// format must not change, because a running node, or the programs installed on it, may be of
+// another version.
 import type { ResponseLine, Call, CallCodec } from '@corral/kit';
 
 /** The parameter names for each call's positional arguments (`words`), in order. */
@@ -19,7 +20,10 @@ type WireResponse = {
   readonly error?: { readonly code: string; readonly message: string };
 };
 
-/** `method` names the call whose responses will be read. */
+/**
+ * Creates the codec for the control socket. A client passes the `method` that it calls, which
+ * determines how responses are decoded.
+ */
 export function callForm(method?: string): CallCodec {
   return {
     writeCall({ method: call, params }): WireRequest {

@@ -10,7 +10,7 @@ import type { Unit } from './unit-file.js';
 /** Selects where links go: under /run if `runtime` is set, otherwise under /etc. */
 export type Persistence = { readonly runtime: boolean };
 
-/** A link that was created or, if `target` is absent, removed. */
+/** A link to `target` that was created. If `target` is absent, the link was removed. */
 export type LinkChange = { readonly link: string; readonly target?: string };
 
 export type EnableResult =
@@ -71,7 +71,10 @@ export function enableUnit(
   return { kind: 'enabled', links, made: createdLinks };
 }
 
-/** A template cannot be started, so it is enabled under the name of its DefaultInstance=, if it has one. */
+/**
+ * Returns the name to use in .wants and .requires links. A template cannot be started, so its
+ * DefaultInstance= is used, or undefined if it has none.
+ */
 function nameToEnable(unit: Unit): string | undefined {
   if (!unit.name.includes('@.')) return unit.name;
   const instance = unit.get('Install', 'DefaultInstance');
@@ -88,7 +91,7 @@ function expandName(text: string, unit: string): string {
   }
 }
 
-/** Returns false if the link already exists with this target. */
+/** Creates or replaces a symbolic link under `root`. Returns false if it already points to `target`. */
 export function makeLink(root: string, link: string, target: string): boolean {
   const hostPath = resolveInRoot(root, link, { followLast: false });
   if (readLinkTarget(hostPath) === target) return false;
@@ -98,7 +101,10 @@ export function makeLink(root: string, link: string, target: string): boolean {
   return true;
 }
 
-/** Removes all links to the unit except a mask, regardless of who created them. Returns their paths. */
+/**
+ * Removes all links to the unit, regardless of who created them, and returns their paths. A link
+ * that masks the unit is kept.
+ */
 export function disableUnit(
   root: string,
   name: string,
@@ -109,7 +115,7 @@ export function disableUnit(
   return links;
 }
 
-/** Returns the sorted paths of the links to the unit, excluding a mask. */
+/** Returns the sorted paths of the links to the unit. A link that masks the unit is not included. */
 export function findLinksTo(
   root: string,
   name: string,

@@ -25,7 +25,7 @@ function matchingNames(root: string, dir: string, part: string): readonly string
   }
 }
 
-/** The returned expression must match the entire name. */
+/** Converts a glob pattern to a regular expression that matches entire names. */
 export function globToRegExp(part: string): RegExp {
   return new RegExp(`^${globToRegExpSource(part)}$`, 'su');
 }

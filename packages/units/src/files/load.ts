@@ -13,7 +13,7 @@ export type LoadedUnit =
   | { readonly kind: 'masked' }
   | { readonly kind: 'not-found' };
 
-/** If several directories have a file of the same name, the first one wins. */
+/** The directories that are searched for unit files, in order of precedence. */
 export const searchPath = [
   '/etc/systemd/system',
   '/run/systemd/system',
@@ -21,7 +21,7 @@ export const searchPath = [
   '/usr/lib/systemd/system',
 ];
 
-/** Throws UnitError if the file cannot be read as a unit. */
+/** Loads a unit together with its drop-ins. Throws UnitError if a file is unreadable or invalid. */
 export function loadUnit(root: string, name: string): LoadedUnit {
   try {
     return readUnit(root, name);
@@ -77,10 +77,7 @@ export function resolveAlias(root: string, name: string): string {
   return isAlias && findInSearchPath(root, targetName) !== undefined ? targetName : name;
 }
 
-/**
- * Reads a unit file or environment file, in whichever encoding an editor saved it. `path` is the
- * name to show in errors.
- */
+/** Reads a unit file or environment file, and detects its text encoding. `path` is the name to show in errors. */
 export function readText(hostPath: string, path: string): string {
   try {
     return decodeText(readNodeFile(hostPath, path));
@@ -95,7 +92,7 @@ export function hasDropIn(root: string, name: string, dropIn: string): boolean {
   return searchPath.some((path) => pathExists(resolveInRoot(root, `${path}/${name}.d/${dropIn}`)));
 }
 
-/** Returns the sorted unit names in the `NAME.wants` or `NAME.requires` directories of the entire search path. */
+/** Returns the sorted names of the units linked in `NAME.wants` or `NAME.requires`, anywhere on the search path. */
 export function linkedUnits(root: string, name: string, kind: 'wants' | 'requires'): string[] {
   const names = new Set<string>();
   for (const path of searchPath) {
@@ -141,7 +138,7 @@ function isMask(path: string): boolean {
   return lstatSync(path).isSymbolicLink() && readlinkSync(path) === '/dev/null';
 }
 
-/** Installs one of the units that ship with a node into its root directory. */
+/** Writes a unit file to /usr/lib/systemd/system under `root`, where the units that ship with a node live. */
 export function writeUnit(root: string, name: string, text: string): void {
   const path = resolveInRoot(root, `/usr/lib/systemd/system/${name}`);
   mkdirSync(dirname(path), { recursive: true });

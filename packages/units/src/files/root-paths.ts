@@ -59,7 +59,7 @@ function splitPath(path: string): string[] {
   return path.split('/').filter((part) => part !== '' && part !== '.');
 }
 
-/** Returns undefined if the path is not a symbolic link. */
+/** Returns the target of a symbolic link, or undefined if the path is not a link. */
 export function readLinkTarget(hostPath: string): string | undefined {
   try {
     return lstatSync(hostPath).isSymbolicLink() ? readlinkSync(hostPath) : undefined;

@@ -3,12 +3,12 @@
 import { TooLargeError, readLimitedSync } from '@corral/kit';
 import { UnitError } from './unit-file.js';
 
-/** Larger than the entire environment that Linux passes to a program. */
+/** Generous on purpose: 4 MiB is more than the entire environment that Linux passes to a program. */
 const fileBytesMax = 4 * 1024 * 1024;
 
 /**
- * `path` is the name to show in errors. Throws UnitError E_UNIT_FILE if the file exceeds the limit,
- * and rethrows system errors.
+ * Reads a file, and throws UnitError E_UNIT_FILE if it exceeds the size limit. System errors are
+ * passed through. `path` is the name to show in errors.
  */
 export function readNodeFile(hostPath: string, path: string): Buffer {
   try {

@@ -9,7 +9,10 @@ export type SpecifierValues = {
   readonly bootId: string;
 };
 
-/** Throws UnitError for an unknown specifier. */
+/**
+ * Replaces specifiers such as %i in `text`. Throws UnitError, prefixed with `location`, for an
+ * unknown specifier.
+ */
 export function expandSpecifiers(text: string, values: SpecifierValues, location: string): string {
   const base = values.unit.replace(/\.[a-z]+$/, '');
   const atIndex = base.indexOf('@');

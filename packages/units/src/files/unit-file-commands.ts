@@ -20,7 +20,7 @@ export type UnitFileState =
   | 'disabled'
   | 'bad';
 
-/** The unit file commands of systemctl(1). All methods throw UnitError. */
+/** The unit file commands of systemctl(1). All methods reject with UnitError on failure. */
 export interface UnitFiles {
   enable(unit: string, persistence: Persistence): Promise<readonly LinkChange[]>;
   disable(unit: string, persistence: Persistence): Promise<readonly LinkChange[]>;
@@ -28,9 +28,12 @@ export interface UnitFiles {
   unmask(unit: string, persistence: Persistence): Promise<readonly LinkChange[]>;
   /** Lists all installed unit files, sorted by name. */
   list(): Promise<readonly { readonly name: string; readonly state: UnitFileState }[]>;
-  /** Returns undefined if the unit has no file. */
+  /** Returns the state that `systemctl is-enabled` would print, or undefined if the unit has no file. */
   stateOf(unit: string): Promise<UnitFileState | undefined>;
-  /** Returns the main file, then the drop-ins in the order in which they apply. Empty if the unit has no file. */
+  /**
+   * Returns the contents of the unit's main file, followed by its drop-ins in the order in which
+   * they apply. The list is empty if the unit has no file.
+   */
   textsOf(unit: string): Promise<readonly { readonly path: string; readonly text: string }[]>;
 }
 

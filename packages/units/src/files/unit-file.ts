@@ -1,6 +1,5 @@
-// Parses unit files as systemd does, including sections, repeated keys, continuation lines,
-// drop-ins merged by file name, and empty assignments that reset a list. Every value keeps its line
-// number. (systemd.syntax(7))
+// Parses unit files as systemd does: sections, repeated keys, continuation lines and drop-ins. An
+// empty assignment resets a list. Every value keeps its line number. (systemd.syntax(7))
 import { CodedError } from '@corral/kit';
 
 export type UnitErrorCode =
@@ -25,19 +24,22 @@ export type Assignment = {
   readonly line: number;
 };
 
-/** Describes an ignored line of a unit file, without the file name. */
+/** A line of a unit file that was ignored. Unlike a warning, `message` does not name the file. */
 type IgnoredLine = {
   readonly line: number;
   readonly message: string;
   readonly key?: string;
 };
 
-/** `warning` starts with the file and line. `ignoredLine` is set if every systemd version ignores the line too. */
+/**
+ * Called for each ignored line or option. `warning` starts with the file name and line number.
+ * `ignoredLine` is passed only if every version of systemd would ignore the line too.
+ */
 export type OnIgnored = (warning: string, ignoredLine?: IgnoredLine) => void;
 
 /**
- * Returns the assignments of one file, in order. Skips the lines that systemd ignores, and reports
- * them with their file and line. Throws UnitError for a malformed section header.
+ * Returns the assignments of one file, in order. Lines that systemd would ignore are skipped and
+ * reported to `onIgnored`. Throws UnitError for a malformed section header.
  */
 export function parseUnitFile(
   text: string,
@@ -79,7 +81,10 @@ export function parseUnitFile(
   return assignments;
 }
 
-/** Returns a hint if the previous value may have been meant to continue on this line. */
+/**
+ * Returns a hint about a missing backslash if the previous option is one that often spans several
+ * lines. Otherwise returns an empty string.
+ */
 export function continuationHint(previous: Assignment | undefined): string {
   return previous === undefined || !/^(Exec|Environment)/.test(previous.key)
     ? ''
@@ -91,13 +96,16 @@ function hasContinuation(line: string): boolean {
   return line.endsWith('\\') && (/(?<!\\)\\+$/.exec(line)?.[0].length ?? 0) % 2 === 1;
 }
 
-/** A unit merged with its drop-ins. Later scalars win, lists accumulate, and an empty value resets a list. */
+/**
+ * A unit merged with its drop-ins. For a single-valued option, the last assignment wins. List
+ * options accumulate, and an empty assignment resets them.
+ */
 export class Unit {
   readonly name: string;
   readonly assignments: readonly Assignment[];
   /** Warnings about ignored lines in the unit's files. */
   readonly ignored: readonly string[];
-  /** The values since the last reset, by section and key. */
+  /** The assignments by section and key. An empty assignment discards the earlier ones for its key. */
   readonly #values = new Map<string, Map<string, Assignment[]>>();
 
   constructor(name: string, assignments: readonly Assignment[], ignored: readonly string[] = []) {
@@ -119,7 +127,7 @@ export class Unit {
     return this.list(section, key).at(-1)?.value;
   }
 
-  /** All values since the last reset. */
+  /** Returns the option's assignments, starting after the last empty one, which resets the list. */
   list(section: string, key: string): readonly Assignment[] {
     return this.#values.get(section)?.get(key) ?? [];
   }
@@ -151,7 +159,10 @@ const unitsMs: readonly (readonly [RegExp, number])[] = [
   [/^(y|year|years)$/, 31_557_600_000],
 ];
 
-/** Parses a time span, which is a sum of numbers with units, into milliseconds. (systemd.time(7)) */
+/**
+ * Parses a time span such as "1min 30s" into milliseconds. Returns undefined if it is invalid.
+ * (systemd.time(7))
+ */
 export function parseTimeSpan(text: string, unitMs = 1_000): number | undefined {
   const trimmed = text.trim();
   if (trimmed === 'infinity') return Infinity;

@@ -15,8 +15,8 @@ export function unitType(name: string): string {
 }
 
 /**
- * Throws UnitError E_UNIT_NAME. This rules out patterns, which would match many units, and paths,
- * which could point to any file.
+ * Throws UnitError E_UNIT_NAME unless `text` is a valid unit name. This rules out glob patterns,
+ * which could match many units, and paths, which could point to any file.
  */
 export function checkUnitName(text: string): void {
   if (isUnitName(text)) return;

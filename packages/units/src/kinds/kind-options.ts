@@ -12,8 +12,9 @@ export type KindOptions = {
 };
 
 /**
- * Applies `read` to each option of `section` that is a key of `names`, and collects the results
- * other than undefined. An empty value for any of these options discards all earlier results.
+ * Parses a group of options that share one list, such as a timer's On…= options. The keys of
+ * `names` are the option names. Values for which `read` returns undefined are skipped. An empty
+ * assignment to any of the options resets the whole list.
  */
 export function readList<T>(
   { unit }: KindOptions,

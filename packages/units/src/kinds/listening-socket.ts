@@ -1,7 +1,7 @@
-// Opens listening sockets without reading from them, so that connections and datagrams wait in the
-// kernel for the service that receives the socket. Node accepts every connection on a socket that
-// it listens on. A helper process therefore opens the socket, passes it back before reading
-// anything, and exits.
+// Opens listening sockets without reading from them, so that connections and datagrams queue in the
+// kernel until the service inherits the socket. Node cannot do this directly, because it accepts
+// connections as soon as it listens. Instead, a helper process opens the socket, passes it back and
+// exits before it accepts anything.
 import { spawn } from 'node:child_process';
 import type { SpawnOptions } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
@@ -21,7 +21,7 @@ type SocketSpec =
   /** The socket is created in `dir`, under a `name` that must be unique. */
   | { readonly kind: 'unix'; readonly dir: string; readonly name: string };
 
-/** Kept as a string so that it runs no matter how the supervisor is bundled. */
+/** The helper process's source code. It is a string so that it runs no matter how the supervisor is bundled. */
 const helperScript = `
 const { kind, host, port, name, backlog } = JSON.parse(process.argv[1]);
 const fail = ({ code }) => process.send({ code }, () => process.exit());
@@ -46,7 +46,7 @@ export function uniqueSocketName(): string {
   return `.corral-${randomUUID().slice(0, 8)}`;
 }
 
-/** Rejects with an error whose message is the system error code. */
+/** Opens a listening socket. On failure, the error's message is the system error code, such as EADDRINUSE. */
 export async function openSocket(spec: SocketSpec, backlog: number): Promise<ListeningSocket> {
   const handle = await receiveFromHelper(spec, backlog);
   await setBlocking(handle.fd);
@@ -71,8 +71,7 @@ function receiveFromHelper(spec: SocketSpec, backlog: number): Promise<Handle> {
     });
     const exited = new Promise((resolve) => child.once('exit', resolve));
     child.on('error', reject);
-    // All messages have arrived. Wait for the helper to exit, because it holds the socket too until
-    // then.
+    // The helper has sent all its messages. Wait for it to exit, which closes its copy of the socket.
     child.on('disconnect', () => {
       void exited.then(() => {
         if (received === undefined) reject(new Error('the helper process did not return a socket'));
@@ -82,7 +81,10 @@ function receiveFromHelper(spec: SocketSpec, backlog: number): Promise<Handle> {
   });
 }
 
-/** Spawning a process puts its stdin into blocking mode. The mode belongs to the socket, so it applies here too. */
+/**
+ * Puts the socket into blocking mode by passing it as stdin to a no-op child process. Node makes a
+ * child's stdin blocking, and the mode is shared by all descriptors of the socket.
+ */
 function setBlocking(fd: number): Promise<void> {
   return new Promise((resolve, reject) => {
     const child = spawn('/bin/sh', ['-c', ':'], { stdio: [fd, 'ignore', 'ignore'] });
@@ -108,18 +110,24 @@ function readTable(kind: ListeningSocket['kind']): readonly (readonly string[])[
     const lines = readFileSync(`/proc/net/${kind}`, 'utf8').split('\n').slice(1);
     return lines.map((line) => line.trim().split(/\s+/));
   } catch {
-    // This process may have too many open files. The next poll can still succeed.
+    // The read can fail temporarily, for example with too many open files. The next poll tries again.
     return [];
   }
 }
 
-/** Whether the receive queue holds connections or bytes. It is the second part of tx_queue:rx_queue. */
+/**
+ * Whether a TCP or UDP socket has queued connections or bytes, according to the rx_queue column of
+ * its /proc/net table.
+ */
 function hasQueuedInput(rows: readonly (readonly string[])[], inode: string): boolean {
   const queues = rows.find((row) => row[9] === inode)?.[4] ?? '';
   return /:0*[1-9A-F]/i.test(queues);
 }
 
-/** An unaccepted connection is listed with the socket's path, in the connecting state (02). */
+/**
+ * Whether a Unix socket has a connection that is not yet accepted. /proc/net/unix lists one under
+ * the socket's path, in state 02 (connecting).
+ */
 function hasPendingConnection(rows: readonly (readonly string[])[], inode: string): boolean {
   const path = rows.find((row) => row[6] === inode)?.[7];
   return rows.some((row) => row[5] === '02' && row[7] === path && row[6] !== inode);

@@ -21,8 +21,8 @@ export const passiveKinds: ReadonlyMap<string, (options: KindOptions) => Passive
 );
 
 /**
- * Returns undefined if the unit is not passive. Reports ignored options to `onIgnored`, and throws
- * UnitError if the unit cannot work as configured.
+ * Parses a path, socket, target or timer unit, and returns undefined for other types. Reports
+ * ignored options to `onIgnored`, and throws UnitError if the unit cannot work as configured.
  */
 export function readPassiveUnit(
   unit: Unit,
@@ -38,7 +38,10 @@ export function readPassiveUnit(
   return read({ unit, values, expand, onIgnored });
 }
 
-/** A target watches nothing. It only pulls in the units that it wants and requires. */
+/**
+ * Creates the no-op watcher of a target unit, which exists only to pull in its Wants= and Requires=
+ * dependencies.
+ */
 function targetWatcher({ state }: WatcherContext): Watcher {
   return {
     start: () => {

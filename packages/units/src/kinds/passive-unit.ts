@@ -7,21 +7,27 @@ import { ServiceState } from '../services/service-state.js';
 import type { OnServiceChange } from '../services/service-state.js';
 import type { RunningUnit } from './running-unit.js';
 
-/** When a unit last started and stopped. Timers count from these times, which are on the monotonic clock. */
+/**
+ * When a unit last started and stopped, on the monotonic clock. Timer units are scheduled relative
+ * to these times.
+ */
 export type Activity = {
   readonly isUp: boolean;
   /** How many times the unit has started. */
   readonly count: number;
-  /** Undefined if this has not happened since boot. */
+  /** Undefined if the unit has not started since boot. Likewise for `stoppedAt`. */
   readonly startedAt: number | undefined;
   readonly stoppedAt: number | undefined;
 };
 
-/** The unit that a timer, path or socket unit starts, as seen by the triggering unit. */
+/** The interface through which a timer, path or socket unit observes and starts the unit that it triggers. */
 export interface TriggeredUnit {
   readonly name: string;
   readonly activity: Activity;
-  /** Starts the unit. If the start is refused, resolves with the reason why the unit cannot run. Never rejects. */
+  /**
+   * Starts the unit. Resolves with an error message if the unit turns out to be unable to start,
+   * and never rejects.
+   */
   start(): Promise<string | undefined>;
   /** Calls `listener` whenever the unit's state may have changed. Returns a function that unsubscribes. */
   onChange(listener: () => void): () => void;
@@ -42,20 +48,20 @@ export type WatcherContext = {
 };
 
 export type PassiveUnitFile = {
-  /** The name of the unit to start. */
+  /** The name of the unit that this one triggers, if any. */
   readonly triggers?: string;
   readonly createWatcher: (context: WatcherContext) => Watcher;
 };
 
 /** The behavior of a passive unit while it is active. The watcher sets the unit's sub-states itself. */
 export interface Watcher {
-  /** A rejection puts the unit into the failed state. */
+  /** Starts watching. If this rejects, the unit enters the failed state. */
   start(): Promise<void>;
   stop(): void;
   /** Suspends the watcher while the node is paused. Missed events take effect after `resume`. */
   pause(): void;
   resume(): void;
-  /** Set only by timers. */
+  /** When the timer elapses next and when it last did. Only timer units have this. */
   readonly times?: Omit<Trigger, 'unit'>;
   readonly passedSockets?: readonly PassedSocket[] | undefined;
 }

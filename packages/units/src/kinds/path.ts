@@ -13,7 +13,10 @@ import { PollingWatcher } from './polling-watcher.js';
 import type { PolledEvents } from './polling-watcher.js';
 
 type WatchedPath = {
-  /** `changed` and `modified` fire once per change. The others are states, which fire for as long as they hold. */
+  /**
+   * `changed` and `modified` are edge-triggered and fire once per change. The others are
+   * level-triggered and fire for as long as their condition holds.
+   */
   readonly event: 'exists' | 'exists-glob' | 'not-empty' | 'changed' | 'modified';
   readonly path: string;
 };
@@ -48,14 +51,17 @@ export function readPathUnit(options: KindOptions): PassiveUnitFile {
   };
 }
 
-/** A path's fingerprint at the last poll, and the last one that was stable. */
+/**
+ * The fingerprints that detect changes to a path. `last` is from the previous poll, and `stable`
+ * from the last time that the path was not being written.
+ */
 type Fingerprints = { last: string; stable: string };
 
 class PathEvents implements PolledEvents {
   readonly waitingSubState = 'waiting';
   readonly pollIntervalMs = 200;
   readonly #paths: readonly WatchedPath[];
-  /** If set, watched directories are first created with this mode. */
+  /** The mode for creating watched directories. Undefined unless MakeDirectory= is set. */
   readonly #dirMode: number | undefined;
   readonly #root: string;
   readonly #fingerprints = new Map<WatchedPath, Fingerprints>();
@@ -74,7 +80,7 @@ class PathEvents implements PolledEvents {
     }
   }
 
-  /** Only changes after this call count. */
+  /** Records the current state of each path, so that only later changes fire. */
   reset(): void {
     for (const path of this.#paths) {
       const current = this.#fingerprint(path);
@@ -83,7 +89,8 @@ class PathEvents implements PolledEvents {
   }
 
   poll(): boolean {
-    // Check every path without short-circuiting, so that each change fires only once.
+    // Do not stop at the first match. Every pending change must be consumed now, or it would fire
+    // on the next poll.
     return this.#paths.filter((path) => this.#hasFired(path)).length > 0;
   }
 
@@ -91,7 +98,10 @@ class PathEvents implements PolledEvents {
     return this.#paths.some((path) => isStateEvent(path) && this.#hasFired(path));
   }
 
-  /** A path with a symlink loop counts as missing. */
+  /**
+   * Whether the path's event has occurred. A path that cannot be resolved, such as a symlink loop,
+   * counts as missing.
+   */
   #hasFired(watched: WatchedPath): boolean {
     try {
       return this.#checkPath(watched);
@@ -117,7 +127,10 @@ class PathEvents implements PolledEvents {
     }
   }
 
-  /** A file that is being written counts as changed only once two consecutive polls see the same fingerprint. */
+  /**
+   * Whether the path has changed. PathChanged= waits until writing has finished, which is when two
+   * consecutive polls see the same fingerprint. PathModified= fires at once.
+   */
   #hasChanged(watched: WatchedPath): boolean {
     const current = this.#fingerprint(watched);
     const { last, stable } = this.#fingerprints.get(watched) ?? { last: current, stable: current };
@@ -126,7 +139,10 @@ class PathEvents implements PolledEvents {
     return isStable && current !== stable;
   }
 
-  /** The fingerprint changes when the file, or a direct child of the directory, is replaced or modified. */
+  /**
+   * Returns a string that changes whenever the path is replaced or modified. For a directory, it
+   * also covers the direct children.
+   */
   #fingerprint(watched: WatchedPath): string {
     if (isStateEvent(watched)) return '';
     try {

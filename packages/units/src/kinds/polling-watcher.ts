@@ -9,19 +9,22 @@ export interface PolledEvents {
   readonly waitingSubState: 'waiting' | 'listening';
   readonly pollIntervalMs: number;
   readonly passedSockets?: readonly PassedSocket[];
-  /** Called before the first poll. Throwing puts the unit into the failed state. */
+  /** Prepares for the first poll. If this throws, the unit enters the failed state. */
   open(): void | Promise<void>;
   close?(): void;
   /** Discards the changes that have happened so far. */
   reset?(): void;
   poll(): boolean;
-  /** Called after a rejected start. Returns false if the event would not fire again immediately. */
+  /**
+   * Whether the event is still pending after the triggered unit could not be started. If so, the
+   * watching unit fails instead of retrying forever.
+   */
   wouldFireAgain?(): boolean;
 }
 
 /**
- * The delay after a slow poll is this multiple of its duration, so that polling takes only a small
- * share of the time.
+ * After a slow poll, wait this many times its duration before the next one. This limits polling to
+ * about 5% of the time.
  */
 const slowPollDelayFactor = 20;
 
@@ -104,7 +107,7 @@ export class PollingWatcher implements Watcher {
       this.#wait();
       return;
     }
-    // Fail, because the event would otherwise trigger the start over and over.
+    // The event is still pending and the unit cannot start. Fail instead of retrying forever.
     this.stop();
     state.set('failed', 'failed', { result: 'resources', reason: rejection });
   }

@@ -5,8 +5,9 @@ import type { ServiceState } from '../services/service-state.js';
 
 export interface RunningUnit {
   readonly state: ServiceState;
-  /** The main process ID on the host. `pidInside` is the same process's ID inside the node. */
+  /** The main process's ID on the host. */
   readonly pid: number | undefined;
+  /** The main process's ID inside the node. */
   readonly pidInside: number | undefined;
   /** True while a stop is in progress. A new start waits for it to finish. */
   readonly isStopping: boolean;

@@ -1,6 +1,5 @@
-// Socket units. Parses their options and holds their sockets while they are active. The service
-// receives the sockets themselves. They stay open while it is down, and clients wait in the
-// meantime. (systemd.socket(5))
+// Socket units. An active socket unit holds its listening sockets open, and its service inherits
+// them. While the service is down, clients wait in the kernel's queue. (systemd.socket(5))
 import { chmodSync, chownSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { errorMessage } from '@corral/kit';
@@ -27,7 +26,7 @@ type SocketAddress = { readonly location: string; readonly text: string } & (
   | { readonly kind: 'unix'; readonly path: string }
 );
 
-/** The Listen… options. A value is the reason why process nodes do not support that option. */
+/** The Listen… options. An unsupported option maps to the reason why process nodes cannot provide it. */
 const listenOptions: Readonly<Record<string, string | undefined>> = {
   ListenStream: undefined,
   ListenDatagram: undefined,
@@ -41,7 +40,7 @@ const listenOptions: Readonly<Record<string, string | undefined>> = {
 
 type SocketOptions = {
   readonly addresses: readonly SocketAddress[];
-  /** For LISTEN_FDNAMES. */
+  /** The name that the service sees in LISTEN_FDNAMES. */
   readonly name: string;
   readonly backlog: number;
   readonly mode: number;
@@ -51,7 +50,10 @@ type SocketOptions = {
   readonly isRemovedOnStop: boolean;
 };
 
-/** Programs inside a node are started by sh, which supports only single-digit file descriptors. */
+/**
+ * The maximum number of sockets per unit. Programs inside a node are started through sh, which
+ * supports only single-digit file descriptors.
+ */
 const socketsMax = 6;
 
 export function readSocketUnit(options: KindOptions): PassiveUnitFile {
@@ -95,7 +97,7 @@ export function readSocketUnit(options: KindOptions): PassiveUnitFile {
   };
 }
 
-/** Throws UnitError. */
+/** Parses the value of a Listen… option. Throws UnitError if it is invalid or unsupported. */
 function readAddress({ key, file, line }: Assignment, value: string): SocketAddress {
   const location = `${file}:${line}`;
   const reason = listenOptions[key];
@@ -205,7 +207,8 @@ class SocketEvents implements PolledEvents {
     const tempPath = join(dir, name);
     try {
       chmodSync(tempPath, mode);
-      // Only root can change the owner. Otherwise all users of the node share one ID.
+      // Only root can change the owner. Without root there is no need, because all users of the
+      // node share one user ID.
       if ((user ?? group) !== undefined && process.geteuid?.() === 0) {
         const { uid, gid } = findAccount(root, user, group);
         chownSync(tempPath, uid, gid);
@@ -232,8 +235,8 @@ function describeErrorCode(code: string): string {
 }
 
 /**
- * Maps wildcard and loopback addresses to the node's address. Throws UnitError for an address that
- * is not the node's.
+ * Returns the address to bind. Wildcard and loopback addresses map to the node's address. Throws
+ * UnitError for an address that does not belong to the node.
  */
 function resolveListenHost(
   nodeAddress: string | undefined,

@@ -34,7 +34,7 @@ const baseByOption: Readonly<Record<string, Elapse['base']>> = {
   OnCalendar: 'calendar',
   OnActiveSec: 'active',
   OnBootSec: 'boot',
-  // The node and its manager start together.
+  // Equivalent to OnBootSec=, because the node and its unit manager start together.
   OnStartupSec: 'boot',
   OnUnitActiveSec: 'unit-active',
   OnUnitInactiveSec: 'unit-inactive',
@@ -57,7 +57,7 @@ export function readTimerUnit(options: KindOptions): PassiveUnitFile {
   }
   const timer: Timer = {
     elapses,
-    // AccuracySec= is not read, because elapsing on time satisfies any accuracy.
+    // AccuracySec= is ignored. The timer fires exactly on time, which satisfies any accuracy.
     randomMs: values.timeSpan([['Timer', 'RandomizedDelaySec']], 0),
     isDelayFixed: values.boolean('FixedRandomDelay', false, 'Timer'),
     isPersistent: values.boolean('Persistent', false, 'Timer'),
@@ -80,15 +80,18 @@ function readElapse({ key, value }: Assignment): Elapse | undefined {
   return ms === undefined ? undefined : { base, ms };
 }
 
-/** `now` is on the monotonic clock, and is -Infinity for times before this boot. `wall` is since the Unix epoch. */
+/**
+ * A point in time on both clocks. `monotonic` is -Infinity for a time before this boot. `wall` is
+ * in milliseconds since the Unix epoch.
+ */
 type Timestamp = { readonly now: number; readonly wall: number };
 
 /**
- * The wall clock can be set, and it keeps running during a pause, so calendar timers recheck it at
- * this interval.
+ * How often a calendar timer rechecks the wall clock, which can be set and keeps running while the
+ * node is paused.
  */
 const wallClockCheckMs = 60_000;
-/** Keeps a timer with a zero interval from busy-looping. */
+/** The minimum interval of a repeating timer, so that an interval of zero does not cause a busy loop. */
 const intervalMinMs = 100;
 
 class TimerWatcher implements Watcher {
@@ -96,9 +99,9 @@ class TimerWatcher implements Watcher {
   readonly #context: WatcherContext;
   #startedAt: Timestamp;
   #lastElapse: Timestamp | undefined;
-  /** The one-shot elapses that have already fired. */
+  /** The one-shot schedules (OnActiveSec=, OnBootSec=) that have already fired. */
   readonly #expired = new Set<Elapse>();
-  /** The next elapse on each clock. The earlier one fires. */
+  /** The next due time on each clock. The timer fires at whichever comes first. */
   #nextElapse: { readonly now: number; readonly wall: number } = { now: Infinity, wall: Infinity };
   #alarm: ClockTimer | undefined;
   #unsubscribe: () => void = () => undefined;
@@ -176,7 +179,7 @@ class TimerWatcher implements Watcher {
     state.set('inactive', 'dead', { reason: 'it has elapsed' });
   }
 
-  /** Returns when `elapse` is next due, or an empty object if it is not due again. */
+  /** Returns when `schedule` is next due, or an empty object if it has no due time. */
   #nextTime(elapse: Elapse, { now }: Timestamp): Partial<Timestamp> {
     const { triggered, bootedAt, root } = this.#context;
     if (this.#expired.has(elapse)) return {};
@@ -231,7 +234,8 @@ class TimerWatcher implements Watcher {
     try {
       if (this.#timer.isPersistent) this.#writeStamp(this.#lastElapse.wall);
     } catch {
-      // The disk may be full. The only effect is that this elapse repeats after the next boot.
+      // The write can fail, for example on a full disk. At worst, the timer fires an extra time
+      // after the next boot.
     }
     state.set('active', 'running', { reason: undefined });
     const onEnd = (): void => {
@@ -245,7 +249,10 @@ class TimerWatcher implements Watcher {
     return resolveInRoot(this.#context.root, path);
   }
 
-  /** Returns the last elapse before this boot, or else the time of the timer's first activation. */
+  /**
+   * Reads the time of the last elapse from the stamp file of a Persistent= timer. On first
+   * activation, creates the file with the current time.
+   */
   #readStamp(): Timestamp {
     const { wall } = this.#startedAt;
     if (!pathExists(this.#stampPath)) this.#writeStamp(wall);

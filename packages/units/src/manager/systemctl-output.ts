@@ -1,7 +1,7 @@
 // Parses the output of systemctl(1) into unit states. Pure.
 import type { ActiveState, LoadState, UnitStatus } from './unit-manager.js';
 
-/** For each active state, the property that holds the time at which the unit entered it. */
+/** Maps each ActiveState to the property that records when the unit entered that state. */
 export const timestampProperties: Readonly<Record<ActiveState, string>> = {
   active: 'ActiveEnterTimestamp',
   reloading: 'ActiveEnterTimestamp',
@@ -12,7 +12,7 @@ export const timestampProperties: Readonly<Record<ActiveState, string>> = {
   maintenance: 'InactiveEnterTimestamp',
 };
 
-/** For --property= of `systemctl show`. */
+/** The properties to request with `systemctl show --property=`. */
 export const showProperties = [
   'Id',
   'LoadState',
@@ -58,7 +58,7 @@ export function parseShowOutput(output: string): readonly UnitStatus[] {
 }
 
 /**
- * Parses `systemctl list-units --plain --no-legend` into a map from unit name to states such as
+ * Parses `systemctl list-units --plain --no-legend`. Maps each unit name to a string such as
  * "loaded active running".
  */
 export function parseListUnitsOutput(output: string): ReadonlyMap<string, string> {

@@ -1,5 +1,5 @@
-// A `UnitManager` that drives systemd through systemctl(1), on this machine or wherever `run`
-// executes programs.
+// A `UnitManager` that drives systemd through systemctl(1). The `run` function decides where
+// systemctl executes, by default on this machine.
 import { systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import { UnitError } from '../files/unit-file.js';
@@ -24,8 +24,8 @@ export function systemctlUnitManager(
     },
 
     async enable(unit, { runtime }) {
-      // Like EnableUnitFiles, only create links, replacing existing ones. The caller reloads once
-      // at the end.
+      // Like systemd's EnableUnitFiles call, only create or replace the links. The caller reloads
+      // systemd once, after all units are enabled.
       const flags = ['--no-reload', '--quiet', '--force', ...(runtime ? ['--runtime'] : [])];
       throwIfFailed(await systemctl(...flags, 'enable', '--', unit), 'E_UNIT_FILE');
     },
@@ -77,7 +77,7 @@ export function systemctlUnitManager(
       const result = await systemctl(...args, 'show', '--', ...(names ?? ['*']));
       throwIfFailed(result);
       const statuses = parseShowOutput(result.output);
-      // Report an alias under the requested name.
+      // systemd resolves an alias to the real unit name. Report the name that the caller used instead.
       return statuses.map((status, i) => ({ ...status, name: names?.[i] ?? status.name }));
     },
 
@@ -90,10 +90,13 @@ export function systemctlUnitManager(
   return units;
 }
 
-/** Copies stdin with cat. Node passes stdin as a socket, which cannot be reopened by path. */
+/**
+ * A shell script that writes stdin to the file $1. It uses cat because Node passes stdin as a
+ * socket, which cannot be opened as /dev/stdin.
+ */
 const writeFileScript = 'umask 022 && mkdir -p "${1%/*}" && rm -f "$1" && cat >"$1"';
 
-/** The same location that fleet uses for its units. */
+/** Returns where `load` stores the unit's file. The original fleet uses the same directory. */
 function unitFilePath(unit: string): string {
   checkUnitName(unit);
   return `/run/fleet/units/${unit}`;
@@ -106,14 +109,14 @@ function throwIfFailed(
   if (code !== 0) throw new UnitError(error, lastLine(output));
 }
 
-/** Tolerates the failure if systemd does not have the unit, because there is nothing to do. */
+/** Throws if the command failed, unless the reason is that systemd does not have the unit. */
 function throwUnlessAbsent(result: ProgramResult): void {
   if (!/not loaded|does not exist/.test(result.output)) throwIfFailed(result);
 }
 
 /**
- * Derives the job result from systemctl's output (systemctl.c, bus-wait-for-jobs.c). Throws if the
- * manager rejected the job instead, as it does for a missing or masked unit.
+ * Derives the job result from the output of a failed systemctl command (systemctl.c,
+ * bus-wait-for-jobs.c). Throws if systemd never created a job, as for a missing or masked unit.
  */
 function parseJobResult({ code, output }: ProgramResult): string {
   if (/^Job for .* (failed|.*core dump)/m.test(output)) return 'failed';
@@ -124,7 +127,7 @@ function parseJobResult({ code, output }: ProgramResult): string {
   throw new UnitError('E_UNIT_MANAGER', lastLine(output), { details: { code } });
 }
 
-/** The same interval that fleet used. */
+/** The original fleet polls systemd at the same interval. */
 const pollIntervalMs = 1_000;
 
 /** Implements `UnitManager.onChange` by polling, because systemctl cannot push changes. */
@@ -162,7 +165,8 @@ async function findChangedUnits(
   const changed = [...currentStates.keys()].filter(
     (name) => currentStates.get(name) !== lastStates.get(name),
   );
-  // systemd drops inactive units from the list, although they may still have a file.
+  // systemd drops stopped units from the list. Query those by name, because they may still have a
+  // unit file.
   const forgotten = [...lastStates.keys()].filter(
     (name) => !currentStates.has(name) && lastStates.get(name) !== notFoundState,
   );

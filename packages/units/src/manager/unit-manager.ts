@@ -6,29 +6,29 @@ export interface UnitSetup {
   /** Rereads unit files, drop-ins and links. Running units keep the configuration that they were started with. */
   daemonReload(): Promise<void>;
   /**
-   * Creates the links of [Install] under /etc, or under /run with `runtime`, replacing existing
-   * ones. Throws UnitError E_UNIT_FILE if systemd rejects the request.
+   * Creates or replaces the links that the unit's [Install] section specifies. They go under /etc,
+   * or under /run if `runtime` is set. Throws UnitError E_UNIT_FILE if systemd rejects the request.
    */
   enable(unit: string, options: { readonly runtime: boolean }): Promise<void>;
   /**
-   * Runs start, stop, restart, reload, try-restart, reload-or-restart, reload-or-try-restart or
-   * reset-failed. Waits for the job and returns its result, such as done, failed or skipped. Only
-   * `done` means success.
+   * Runs a systemctl command on the unit, waits for the job, and returns its result. Only the
+   * result `done` means success. The commands are start, stop, restart, reload, try-restart,
+   * reload-or-restart, reload-or-try-restart and reset-failed.
    */
   command(command: string, unit: string): Promise<string>;
 }
 
 /**
- * The additional operations that a fleet agent needs. Calls for different units may run
- * concurrently. All methods throw UnitError, with E_UNIT_NAME for an invalid unit name and
+ * Extends `UnitSetup` with the operations that a fleet agent needs. Calls for different units may
+ * run concurrently. Methods fail with UnitError: E_UNIT_NAME for an invalid unit name, and
  * E_UNIT_MANAGER if the manager does not respond.
  */
 export interface UnitManager extends UnitSetup {
   /**
-   * Writes `text` to a file in /run/fleet/units, replacing any older one, and links it into the
-   * manager. A unit with [Install] is enabled until the next boot. Call `daemonReload` once after
-   * all loads, before starting the unit. On failure, throws UnitError E_UNIT_FILE and leaves no
-   * file behind.
+   * Installs a unit by writing `text` to /run/fleet/units and linking it, replacing any earlier
+   * version. A unit with an [Install] section is also enabled until the next boot. After loading
+   * all units, call `daemonReload` once before starting them. On failure, throws UnitError
+   * E_UNIT_FILE and leaves no file behind.
    */
   load(unit: string, text: string): Promise<void>;
   /**
@@ -44,8 +44,8 @@ export interface UnitManager extends UnitSetup {
   /** Requests a stop without waiting for it. Does nothing if the unit does not exist. */
   stop(unit: string): Promise<void>;
   /**
-   * Returns the status of the named units, in order, or by default of all units that the manager
-   * has in memory. An unknown unit is reported as `not-found`, inactive and dead.
+   * Returns the status of the named units, in the same order. Without `units`, returns all units
+   * that the manager has in memory. An unknown unit is reported as `not-found`, inactive and dead.
    */
   states(units?: readonly string[]): Promise<readonly UnitStatus[]>;
   /**
@@ -77,7 +77,10 @@ export type ActiveState =
   | 'deactivating'
   | 'maintenance';
 
-/** The unit that a timer, path or socket unit starts. The times are in milliseconds since the Unix epoch. */
+/**
+ * Describes what a timer, path or socket unit starts. For a timer, `next` and `last` are its elapse
+ * times in milliseconds since the Unix epoch.
+ */
 export type Trigger = {
   readonly unit: string;
   readonly next?: number | undefined;
@@ -88,9 +91,9 @@ export type UnitStatus = {
   readonly name: string;
   readonly loadState: LoadState;
   readonly activeState: ActiveState;
-  /** running, exited, dead, failed, start-pre, auto-restart, … */
+  /** The detailed state, such as running, exited, dead, failed, start-pre or auto-restart. */
   readonly subState: string;
-  /** How its last run ended: success, exit-code, signal, timeout, start-limit-hit, … */
+  /** How the unit's last run ended, such as success, exit-code, signal, timeout or start-limit-hit. */
   readonly result: string;
   /** A human-readable explanation of the state, if the manager knows more than `result`. */
   readonly reason: string | undefined;
@@ -98,14 +101,14 @@ export type UnitStatus = {
   readonly description: string;
   /** The process ID as seen inside the node. */
   readonly mainPid: number | undefined;
-  /** The main file, as a path on the node. */
+  /** The path of the main unit file, as seen inside the node. */
   readonly fragmentPath: string | undefined;
-  /**
-   * When the unit entered its active state, in milliseconds since the Unix epoch. Undefined before
-   * the first start.
-   */
+  /** When `activeState` last changed, in milliseconds since the Unix epoch. Undefined before the first start. */
   readonly since: number | undefined;
-  /** Absent if the unit triggers nothing, is inactive, or the manager does not report it. */
+  /**
+   * The unit that this one starts. Absent if there is none, if this unit is inactive, or if the
+   * manager does not report triggers.
+   */
   readonly trigger?: Trigger | undefined;
 };
 

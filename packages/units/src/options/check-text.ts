@@ -1,6 +1,5 @@
-// Finds the problems in a unit's text that systemd would ignore or reject, each with its line. The
-// checks do not depend on the machine. The limits of process nodes are reported by
-// known-options.ts.
+// Lints a unit's text for anything that systemd would ignore or reject. The checks do not depend on
+// the machine. Options that only process nodes cannot support are reported by known-options.ts.
 import { nearestName } from '@corral/kit';
 import { parseCalendar } from '../calendar/calendar.js';
 import { Unit, UnitError, parseTimeSpan, parseUnitFile } from '../files/unit-file.js';
@@ -37,12 +36,15 @@ export type UnitProblem = {
   readonly hint?: string;
 };
 
-/** A text with more problems than this is hardly a unit, and each problem costs a search. */
+/**
+ * The maximum number of problems to report. A text with more is probably not a unit file, and
+ * suggesting a correction for each one is expensive.
+ */
 const problemsMax = 20;
 
 /**
- * Pass `isComplete` as false for a drop-in or a unit that has drop-ins, because missing options may
- * be set in another file.
+ * Returns the problems in a unit's text. Set `isComplete` to false for a drop-in, or for a unit
+ * that has drop-ins, because a required option may then be in another file.
  */
 export function checkUnitText(
   name: string,
@@ -63,7 +65,7 @@ export function checkUnitText(
   }
   const type = unitType(name);
   const sections = knownSections(type);
-  // systemd-networkd files have different options.
+  // Do not check the options of systemd-networkd files, which differ from those of units.
   if (sections === undefined) return problems.slice(0, problemsMax);
   const add = (newProblems: readonly UnitProblem[]): void =>
     void problems.push(...newProblems.slice(0, problemsMax));
@@ -185,7 +187,10 @@ function checkCommand({ key, value, line }: Assignment): readonly UnitProblem[] 
 
 const shellPattern = /(?:^|\/)(?:ba|da|a|z|k)?sh$/;
 
-/** Redirections, pipes and `$(...)` reach the program literally, unless the command line runs a shell. */
+/**
+ * Warns about redirections, pipes and `$(...)` in a command that does not run a shell, because the
+ * program would receive them as literal arguments.
+ */
 function checkShellSyntax(
   key: string,
   line: number,
@@ -216,9 +221,15 @@ function checkEnvironment({ key, value, line }: Assignment): readonly UnitProble
   return [{ kind: 'value', line, part: invalidWord.split('=', 1)[0] ?? '', message, hint }];
 }
 
-/** Environment= has its own check, and systemd supports more I/O targets than a process node does. */
+/**
+ * Options whose warnings `checkServiceValues` drops. Environment= is checked separately, and the
+ * Standard… options have valid values that `readService` does not support.
+ */
 const skippedOptionPattern = /^(Environment|Standard(Input|Output|Error))$/;
-/** `checkServiceValues` does not cover commands, or options outside [Service] other than the start limits. */
+/**
+ * Whether the assignment is irrelevant to `checkServiceValues`. That function checks only
+ * StartLimit… and the [Service] options other than Exec….
+ */
 const skipsValueCheck = ({ section, key }: Assignment): boolean =>
   section === 'Service' ? key.startsWith('Exec') : !key.startsWith('StartLimit');
 
@@ -233,7 +244,8 @@ function checkServiceValues(unit: Unit): readonly UnitProblem[] {
       problems.push({ kind: 'value', line, part: key, message });
     });
   } catch (error) {
-    // Commands are checked separately, and an option that only process nodes reject is not a problem.
+    // Ignore `UnitError`. It means either a bad command, which `checkCommand` reports, or an option
+    // that is valid but unsupported on process nodes.
     if (!(error instanceof UnitError)) throw error;
   }
   return problems;
@@ -252,7 +264,10 @@ function checkTimerValues(assignments: readonly Assignment[]): readonly UnitProb
   });
 }
 
-/** Reports a missing or repeated ExecStart=, for which systemd rejects the service. Needs the complete unit. */
+/**
+ * Reports a missing or duplicate ExecStart=, which makes systemd reject the service. `unit` must
+ * include all drop-ins.
+ */
 function checkExecStart(unit: Unit, text: string): readonly UnitProblem[] {
   const starts = unit.list('Service', 'ExecStart');
   const type = unit.get('Service', 'Type');
@@ -270,7 +285,7 @@ function checkExecStart(unit: Unit, text: string): readonly UnitProblem[] {
   return [{ kind: 'command', line: Math.max(0, header) + 1, part: '', message }];
 }
 
-/** A mount unit must be named after its mount point. */
+/** Checks that a mount unit is named after its mount point, as systemd requires. */
 function checkMountName(unit: Unit): readonly UnitProblem[] {
   const whereOption = unit.list('Mount', 'Where').at(-1);
   if (whereOption === undefined || /[%$]/.test(whereOption.value)) return [];

@@ -62,7 +62,7 @@ function tokenize(text: string): Word[] {
 
 /**
  * Parses an Exec line into commands, which are separated by a standalone `;`. Throws UnitError if a
- * command has no absolute path or requests different privileges.
+ * command's path is not absolute, or if it has the unsupported "!" privilege prefix.
  */
 export function parseExecLine(text: string, location: string): ExecLine[] {
   const commands: Word[][] = [[]];
@@ -108,9 +108,10 @@ function readCommand(words: readonly Word[], text: string, location: string): Ex
 }
 
 /**
- * Expands variables. `${X}` is replaced anywhere and does not split the word. `$X` is replaced only
- * if it is a whole word, which is then split at whitespace, or dropped if empty. `$$` is a dollar
- * sign.
+ * Expands variables in a command's arguments:
+ * - `${X}` is replaced anywhere, and the result stays one argument.
+ * - `$X` is replaced only as a whole argument, and expands to zero or more arguments.
+ * - `$$` is a literal dollar sign.
  */
 export function expandWords(
   words: readonly string[],
@@ -126,7 +127,10 @@ export function expandWords(
   });
 }
 
-/** A run-time value may contain an unclosed quote. In that case, split at whitespace only. */
+/**
+ * Splits a variable's value into words. The value is arbitrary text, so an unclosed quote falls
+ * back to splitting at whitespace.
+ */
 function splitLeniently(text: string): string[] {
   try {
     return splitWords(text);
@@ -135,7 +139,10 @@ function splitLeniently(text: string): string[] {
   }
 }
 
-/** Parses a value such as `"A=b c" D=e` into pairs, applying `expand` to each word. */
+/**
+ * Parses an Environment= value such as `"A=b c" D=e` into name-value pairs, after applying `expand`
+ * to each word.
+ */
 export function parseEnvironment(
   text: string,
   expand: (word: string) => string = (word) => word,
@@ -149,8 +156,9 @@ export function parseEnvironment(
 }
 
 /**
- * Parses a file for EnvironmentFile=. Lines may be comments, quotes may span lines, and a trailing
- * backslash joins lines. `export` lines are ignored, and nothing is expanded. (systemd.exec(5))
+ * Parses an EnvironmentFile= into name-value pairs. Quoted values may span lines, and a trailing
+ * backslash joins lines. Comments and `export` lines are skipped, and variables are not expanded.
+ * (systemd.exec(5))
  */
 export function parseEnvironmentFile(text: string): readonly (readonly [string, string])[] {
   const pairs: (readonly [string, string])[] = [];
@@ -175,9 +183,12 @@ export function parseEnvironmentFile(text: string): readonly (readonly [string, 
 function readValue(text: string, offset: number): readonly [string, number] {
   let value = '';
   let quote = '';
-  /** The length of the value up to its last quoted or escaped character. Only whitespace after that is trimmed. */
+  /**
+   * The end of the last quoted or escaped character in `value`. Trailing whitespace is trimmed only
+   * after this position.
+   */
   let protectedLength = 0;
-  /** The length of the value up to its last character that is not a space. */
+  /** The end of the last unquoted, non-whitespace character in `value`. */
   let nonBlankLength = 0;
   let i = offset;
   for (; i < text.length; i += 1) {
@@ -211,7 +222,10 @@ function readValue(text: string, offset: number): readonly [string, number] {
   return [value.slice(0, protectedLength) + tail, i + 1];
 }
 
-/** A quote opens only at the start of a value, or directly after another quoted part. */
+/**
+ * Whether the quote at `offset` opens a quoted string. It does so only at the start of the value,
+ * or right after another quoted string.
+ */
 function canOpenQuote(text: string, from: number, offset: number): boolean {
   const precedingText = text.slice(from, offset).trimEnd();
   return precedingText === '' || /["']$/.test(precedingText);

@@ -74,7 +74,7 @@ export const statusNames: Readonly<Record<number, string>> = {
   255: 'EXCEPTION',
 };
 
-/** Returns the option's exit codes, such as "3", and signals, such as "SIGKILL". */
+/** Parses an option such as SuccessExitStatus= into a set of exit codes ("3") and signal names ("SIGKILL"). */
 export function readExitStatuses(values: OptionValues, key: string): ReadonlySet<string> {
   const words = values.list(key, () => undefined).flatMap((value) => value.split(/\s+/));
   return new Set(

@@ -1,5 +1,6 @@
-// Decides which options a unit may have, and words the warnings for the rest. Like systemd, it
-// ignores unknown options, unless the unit would behave differently without them.
+// Checks a unit's options against those that the supervisor supports. As in systemd, an unknown
+// option is ignored with a warning. An unsupported option is an error if ignoring it would change
+// the unit's behavior.
 import { checks, unsupportedChecks } from '../conditions/checks.js';
 import { UnitError, continuationHint } from '../files/unit-file.js';
 import type { Assignment, Unit } from '../files/unit-file.js';
@@ -29,8 +30,8 @@ export function sectionsForType(type: string): Sections {
 }
 
 /**
- * Returns a warning, with file and line, for each ignored setting. Throws UnitError for an
- * unsupported option without which the service would behave differently.
+ * Returns a warning, with file and line, for each ignored option. Throws UnitError for an
+ * unsupported option that cannot safely be ignored.
  */
 export function ignoredOptionWarnings(unit: Unit): readonly string[] {
   const warnings = [...unit.ignored];
@@ -53,7 +54,7 @@ export function ignoredOptionWarnings(unit: Unit): readonly string[] {
       isUnsupported(assignment) ||
       (actionOptions.has(key) && ['', 'none'].includes(assignment.value))
     ) {
-      // The option was reset later, or its value has no effect.
+      // No warning is needed, because the option was reset later or its value has no effect.
     } else if (options.has(key)) {
       for (const { message } of findInvalidUnitNames(assignment))
         warnings.push(`${location}: ${message}`);
@@ -68,12 +69,18 @@ export function ignoredOptionWarnings(unit: Unit): readonly string[] {
   return warnings;
 }
 
-/** A socket unit's Exec… commands are unsupported, because they would run alongside its service. */
+/**
+ * Whether the option is unsupported. This includes a socket unit's Exec… commands, which would have
+ * to run alongside its service.
+ */
 function isUnsupported({ section, key }: Assignment): boolean {
   return unsupportedOptions.has(key) || (section === 'Socket' && key.startsWith('Exec'));
 }
 
-/** False if the option was reset later, or only requests the default behavior. */
+/**
+ * Whether the option has any effect. It has none if a later assignment resets it, or if its value
+ * matches the default behavior.
+ */
 function isInEffect(unit: Unit, { section, key }: Assignment): boolean {
   const value = unit.get(section, key);
   return value !== undefined && harmlessValues.get(key)?.test(value) !== true;
@@ -110,7 +117,10 @@ function describeUnknownOption(
   return `${option}: ${suggestOptionFix(key, sections) ?? 'there is no such option here'}`;
 }
 
-/** Says which section an option belongs in, or how it is spelled. Returns undefined if no option is similar. */
+/**
+ * Returns a hint for an option that is in the wrong section or slightly misspelled, or undefined if
+ * there is no match.
+ */
 export function suggestOptionFix(key: string, sections: Sections): string | undefined {
   const entries = Object.entries(sections);
   const otherSection = entries.find(([, options]) => options.has(key))?.[0];

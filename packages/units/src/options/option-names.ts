@@ -1,11 +1,11 @@
-// The options that units may have, and all other service options of systemd 252, grouped by how
-// they are treated. docs/cloud-configs.md has the same information as a table.
+// Lists unit options, including every service option of systemd 252, grouped by how the supervisor
+// treats them. docs/cloud-configs.md has the same information as a table.
 import { directoryOptions } from './service-directories.js';
 import { limitOptions } from './service-limits.js';
 
 const splitNames = (text: string): readonly string[] => text.trim().split(/\s+/);
 
-/** Options that are implemented, or that make no difference on a node that is only a directory. */
+/** Options that are accepted without a warning. They are either implemented or irrelevant on a process node. */
 export const supportedOptions = {
   Unit: new Set(
     splitNames(`
@@ -92,14 +92,17 @@ export const ignorableOptions: ReadonlySet<string> = new Set(
     MaxConnectionsPerSource MessageQueueMaxMessages MessageQueueMessageSize`),
 );
 
-/** Options for which only the value `none` matches the behavior of a process node. */
+/**
+ * Options that reboot or shut down the machine. Process nodes ignore them, with a warning unless
+ * the value is `none`.
+ */
 export const actionOptions: ReadonlySet<string> = new Set(
   splitNames('StartLimitAction FailureAction SuccessAction JobTimeoutAction'),
 );
 
 /**
- * Options that cannot be ignored, because the unit's program would see different files or start at
- * different times.
+ * Options that make the supervisor reject a unit. Ignoring them would change which files the
+ * program sees, or when it starts.
  */
 export const unsupportedOptions: ReadonlySet<string> = new Set(
   splitNames(`
@@ -129,8 +132,8 @@ export const removedOptions: ReadonlySet<string> = new Set(
 );
 
 /**
- * Options that only [Service] accepts. Other sections that run programs accept the remaining
- * service options too.
+ * Options that are valid only in [Service]. The remaining service options are also valid in other
+ * sections that run programs, such as [Socket] and [Mount].
  */
 export const serviceOnlyOptions: ReadonlySet<string> = new Set(
   splitNames(`
@@ -139,7 +142,7 @@ export const serviceOnlyOptions: ReadonlySet<string> = new Set(
     NotifyAccess WatchdogSec WatchdogSignal PermissionsStartOnly`),
 );
 
-/** Values for which an unsupported option is accepted, because they request what a process node does anyway. */
+/** The values that are accepted for otherwise unsupported options, because they match the default behavior. */
 export const harmlessValues: ReadonlyMap<string, RegExp> = new Map([
   ['ExitType', /^main$/],
   ['OnClockChange', /^(no|n|false|f|off|0)$/i],

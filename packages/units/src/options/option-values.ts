@@ -1,5 +1,5 @@
-// Typed access to a unit's options. Like systemd, it ignores an invalid value, so that an earlier
-// value or the default applies.
+// Typed access to a unit's options. As in systemd, an invalid value is ignored, so an earlier value
+// or the default applies.
 import { constants } from 'node:os';
 import { parseBoolean, parseTimeSpan } from '../files/unit-file.js';
 import type { Assignment, OnIgnored, Unit } from '../files/unit-file.js';
@@ -20,7 +20,10 @@ export class OptionValues {
     return this.#lastValid(keys, parseTimeSpan, 'a time such as 5 or 1min 30s') ?? fallback;
   }
 
-  /** A timeout of 0 means no timeout. */
+  /**
+   * Reads a timeout option in milliseconds, falling back to TimeoutSec=. A value of 0 disables the
+   * timeout and is returned as Infinity.
+   */
   timeout(key: string, fallback: number): number {
     const keys = [key, 'TimeoutSec'].map((name): Key => ['Service', name]);
     const value = this.timeSpan(keys, fallback);
@@ -91,7 +94,10 @@ export class OptionValues {
     });
   }
 
-  /** Returns the last valid value of the first key that has one. */
+  /**
+   * Tries `keys` in order, and returns the first valid value found. Within a key, later assignments
+   * take precedence.
+   */
   #lastValid<T>(
     keys: readonly Key[],
     parse: (text: string) => T | undefined,

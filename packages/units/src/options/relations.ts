@@ -39,7 +39,7 @@ export const noRelations = Object.fromEntries(
   readonly [Name in Relation]: readonly never[];
 };
 
-/** Like systemd, ignores entries that are not valid unit names. */
+/** Reads a unit's dependency options. As in systemd, entries that are not valid unit names are ignored. */
 export function readRelations(unit: Unit, specifiers: Omit<SpecifierValues, 'unit'>): Relations {
   const relations: Record<Relation, readonly string[]> = { ...noRelations };
   for (const option of relationOptions) {
@@ -56,7 +56,7 @@ export function isRelation(option: string): boolean {
   return (relationOptions as readonly string[]).includes(option) || option in legacyNames;
 }
 
-/** Returns an empty string if a specifier is unknown. */
+/** Expands the specifiers in `name`. Returns an empty string if one is unknown. */
 function tryExpand(name: string, values: SpecifierValues): string {
   try {
     return expandSpecifiers(name, values, values.unit);

@@ -1,6 +1,6 @@
 // The directories that a service requests with options such as RuntimeDirectory= and
-// StateDirectory=. They are created before its first program runs, are owned by its user, and are
-// named in its environment. (systemd.exec(5), SANDBOXING)
+// StateDirectory=. They are created before its first command runs and are owned by its user.
+// Environment variables give their paths. (systemd.exec(5), SANDBOXING)
 import { chmodSync, chownSync, mkdirSync, rmSync } from 'node:fs';
 import { errorMessage } from '@corral/kit';
 import { pathExists, resolveInRoot } from '../files/root-paths.js';
@@ -14,7 +14,7 @@ export type ServiceDirectory = {
   readonly path: string;
   readonly variable: (typeof directoryKinds)[number][2];
   readonly mode: number;
-  /** When the directory is removed after the service stops. */
+  /** The removal policy: whether the directory is deleted when the service stops. */
   readonly goes: 'always' | 'unless-restarted' | 'never';
   /** Whether the service's user owns the directory. False for the configuration directory, which root owns. */
   readonly isUsers: boolean;
@@ -84,7 +84,10 @@ export function removeDirectories(
   }
 }
 
-/** `mapPath` converts a path to the one that the program must use. */
+/**
+ * Builds variables such as RUNTIME_DIRECTORY. `mapPath` converts a directory's path to the one that
+ * the program must use.
+ */
 export function directoryEnvironment(
   directories: readonly ServiceDirectory[],
   mapPath: (path: string) => string,
@@ -100,7 +103,10 @@ function isRelativeSubpath(name: string): boolean {
   return name !== '' && !name.startsWith('/') && !/(^|\/)\.{1,2}(\/|$)|:/.test(name);
 }
 
-/** An unprivileged user has only one ID, so all files already belong to the unit's user when chown fails. */
+/**
+ * Changes the owner if permitted. Without root there is only one user ID, so the files already
+ * belong to the unit's user.
+ */
 function tryChown(hostPath: string, { uid, gid }: Account): void {
   try {
     chownSync(hostPath, uid, gid);

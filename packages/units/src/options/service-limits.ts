@@ -29,7 +29,7 @@ const limits: Readonly<Record<string, Limit>> = {
 };
 export const limitOptions = Object.keys(limits).map((name) => `Limit${name}`);
 
-/** A class may also be given as its index in this list. */
+/** The I/O scheduling classes. IOSchedulingClass= accepts a name or its index in this list. */
 const schedulingClasses = ['none', 'realtime', 'best-effort', 'idle'];
 
 /**
@@ -59,7 +59,10 @@ export function readSetupScript(values: OptionValues): string | undefined {
   return lines.length === 0 ? undefined : lines.join('\n');
 }
 
-/** Returns "soft:hard" for prlimit. Both are capped at the hard limit of the user who runs the node. */
+/**
+ * Parses a Limit…= option into "soft:hard" for prlimit. Both values are capped at the hard limit of
+ * the user who runs the node.
+ */
 function readLimit(key: string, limit: Limit, values: OptionValues): string | undefined {
   const expected = 'a number, infinity, or two of them as in 1024:4096';
   const parse = (text: string): readonly (number | undefined)[] | undefined => {
@@ -81,7 +84,7 @@ function readLimit(key: string, limit: Limit, values: OptionValues): string | un
 function parseAmount(text: string, kind: Kind): number | undefined {
   if (text === 'infinity') return Infinity;
   if (kind === 'seconds' || kind === 'microseconds') {
-    // A bare number is in the limit's own unit.
+    // A number without a unit is in seconds for LimitCPU=, and in microseconds for LimitRTTIME=.
     const ms = parseTimeSpan(text, kind === 'seconds' ? 1_000 : 0.001);
     if (ms === undefined) return undefined;
     return kind === 'seconds' ? Math.ceil(ms / 1_000) : Math.round(ms * 1_000);

@@ -5,7 +5,7 @@ import type { OptionValues } from './option-values.js';
 
 type Output = 'log' | 'null' | OutputFile;
 
-/** The paths are as written in the unit file. */
+/** Where a service's stdin, stdout and stderr go. Paths are as written in the unit file. */
 export type ServiceStdio = {
   readonly input: string | undefined;
   readonly output: Output;
@@ -27,13 +27,17 @@ export function readStdio(values: OptionValues): ServiceStdio {
   };
   const requested = read('StandardOutput');
   const inputPath = typeof input === 'object' ? input.path : undefined;
-  // `inherit` would duplicate stdin, which has nothing to write to.
+  // For stdout, `inherit` means a duplicate of stdin. That is never writable here, so discard the
+  // output.
   const output = requested === 'inherit' ? 'null' : (requested ?? 'log');
   const errors = read('StandardError') ?? 'inherit';
   return { input: inputPath, output, errors: errors === 'inherit' ? output : errors };
 }
 
-/** `toHostPath` converts a path inside the node to a path on this machine. */
+/**
+ * Resolves a service's stdio settings to files. `toHostPath` converts a path inside the node to a
+ * path on the host.
+ */
 export function stdioFiles(stdio: ServiceStdio, toHostPath: (path: string) => string): StdioFiles {
   const file = (output: Output): OutputFile | undefined => {
     if (output === 'log') return undefined;

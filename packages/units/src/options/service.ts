@@ -60,11 +60,11 @@ export type Service = {
   readonly runtimeMsMax: number;
   readonly killMode: KillMode;
   readonly killSignal: NodeJS.Signals;
-  /** Sent instead of SIGKILL. */
+  /** The signal that kills processes that remain after the stop timeout. Defaults to SIGKILL. */
   readonly finalKillSignal: NodeJS.Signals;
   readonly sendSigkill: boolean;
   readonly sendSighup: boolean;
-  /** Identifies the main process of a forking service. */
+  /** The file in which a forking service stores the ID of its main process. */
   readonly pidFile: string | undefined;
   readonly guessMainPid: boolean;
   /** Whether the service's programs get a socket on which to report their status. */
@@ -78,8 +78,9 @@ export type Service = {
   readonly workingDirectory: string | undefined;
   readonly umask: number | undefined;
   readonly stdio: ServiceStdio;
+  /** The directories requested by RuntimeDirectory=, StateDirectory= and similar options. */
   readonly folders: readonly ServiceDirectory[];
-  /** Shell commands that apply limits and priorities to the shell's own process. */
+  /** Shell commands that apply the service's resource limits and priorities before its program is executed. */
   readonly setup: string | undefined;
   readonly user: string | undefined;
   readonly group: string | undefined;
@@ -90,8 +91,8 @@ export type Service = {
 };
 
 /**
- * Settings that systemd ignores are reported to `onIgnored` with their file and line. Throws
- * UnitError if the unit cannot run as configured.
+ * Parses a service unit. Settings that systemd would ignore are reported to `onIgnored` with their
+ * file and line. Throws UnitError if the unit cannot run as configured.
  */
 export function readService(unit: Unit, onIgnored: OnIgnored = () => undefined): Service {
   const warnings = ignoredOptionWarnings(unit);
@@ -209,8 +210,8 @@ function readType(unit: Unit, values: OptionValues): ServiceType {
   const hasBusName = unit.get('Service', 'BusName') !== undefined;
   const type = values.oneOf('Type', serviceTypes, hasBusName ? 'dbus' : 'simple');
   if (type === 'oneshot' || type === 'notify' || type === 'forking') return type;
-  // These types are equivalent here. A program that cannot be executed always fails the start, and
-  // there is no console output.
+  // `exec` and `idle` behave like `simple` here. A failed exec always fails the start, which covers
+  // `exec`, and there is no console output for `idle` to wait for.
   if (type === 'simple' || type === 'exec' || type === 'idle') return 'simple';
   const { key, file, line } = unit.list('Service', 'Type').at(-1) ??
     unit.list('Service', 'BusName').at(-1) ?? { key: 'Type', file: unit.name, line: 0 };
@@ -219,7 +220,7 @@ function readType(unit: Unit, values: OptionValues): ServiceType {
   throw new UnitError('E_UNIT_UNSUPPORTED', `${message} ${reason}`);
 }
 
-/** A relative path is resolved against /run. */
+/** Reads PIDFile=. A relative path is resolved against /run. */
 function readPidFile(unit: Unit): string | undefined {
   const path = unit.get('Service', 'PIDFile');
   return path === undefined || path.startsWith('/') ? path : `/run/${path}`;

@@ -12,7 +12,10 @@ export type Account = {
   readonly shell: string;
 };
 
-/** Returns the account that a process runs as. `user` and `group` may be names or numeric IDs. Throws CannotRun. */
+/**
+ * Returns the account that a process runs as. `user` and `group` may be names or numeric IDs.
+ * Throws `ExecError` if either does not exist.
+ */
 export function findAccount(
   root: string,
   user: string | undefined,

@@ -1,5 +1,5 @@
-// The error for a program that could not be started. In systemd, the forked process reports the
-// cause through its exit code, before it execs the program. (systemd.exec(5), PROCESS EXIT CODES)
+// The error for a program that could not be started. It carries the exit code that systemd reports
+// for the failed step, such as 217 for an unknown user. (systemd.exec(5), PROCESS EXIT CODES)
 import { UnitError } from '../files/unit-file.js';
 
 const exitCodes = {

@@ -10,7 +10,7 @@ export type NotifySocket = { close(): void };
 /** Only the system's Perl is used, never one from the user's PATH. */
 const perl = ['/usr/bin/perl', '/bin/perl'].find((path) => existsSync(path));
 
-/** The reason why notify sockets are unavailable on this machine, if they are. */
+/** The reason why notify sockets are unavailable on this machine, or undefined if they are available. */
 export const notifyProblem =
   perl === undefined
     ? 'services cannot send notifications, because Node.js has no Unix datagram sockets and this machine has ' +
@@ -18,9 +18,9 @@ export const notifyProblem =
     : undefined;
 
 /**
- * The helper binds a name relative to its working directory, so the full path may have any length.
- * It prints each message as a line of hex digits. It exits when its stdin closes, that is, together
- * with the supervisor.
+ * The Perl helper, which prints each received message as a line of hex digits. It binds a name
+ * relative to its working directory to avoid the length limit on socket paths. It exits when its
+ * stdin closes, so it never outlives the supervisor.
  */
 const listenerScript = `use Socket;
 my $name = shift;

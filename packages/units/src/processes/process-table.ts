@@ -1,12 +1,8 @@
-// Reads the host's process table for information that process groups do not provide. It finds the
-// unit invocation that a process belongs to, even if the process is in a new session, and its ID
-// inside the unit's PID namespace. (proc(5))
+// Reads the host's process table from /proc. This finds a unit's processes even after they have
+// left its process group, and gives their IDs inside the unit's PID namespace. (proc(5))
 import { readFileSync, readdirSync, readlinkSync } from 'node:fs';
 
-/**
- * The IDs of the program behind a started process: `pid` on the host, and `inside` in the program's
- * PID namespace.
- */
+/** The two IDs of a running program: `pid` on the host, and `inside` in the program's PID namespace. */
 export type ProgramIds = { readonly pid: number; readonly inside: number };
 
 export type ListedProcess = ProgramIds & {
@@ -14,7 +10,10 @@ export type ListedProcess = ProgramIds & {
   readonly group: number;
 };
 
-/** A process's environment reads as empty only briefly, unless the process has to wait for a CPU at that moment. */
+/**
+ * How many times `readEnvironment` retries before it starts to sleep between attempts. An exec
+ * finishes quickly, unless the process has to wait for a CPU.
+ */
 const attemptsWithoutDelay = 100;
 const attemptsMax = 300;
 const sleepCell = new Int32Array(new SharedArrayBuffer(4));
@@ -28,7 +27,10 @@ export function findInvocationProcesses(invocation: string): readonly ListedProc
   });
 }
 
-/** Retries on an empty result, because a process briefly shows no environment during exec. */
+/**
+ * Returns a process's environment. It briefly reads as empty while the process is in exec, so an
+ * empty result is retried.
+ */
 function readEnvironment(pid: number): readonly string[] {
   for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
     const text = readProcFile(pid, 'environ');
@@ -41,7 +43,10 @@ function readEnvironment(pid: number): readonly string[] {
   return [];
 }
 
-/** Whether the process has exited, is a kernel thread, or was started with an empty environment. */
+/**
+ * Whether an empty environment is final, because the process has exited, is a kernel thread, or was
+ * started without one.
+ */
 function hasNoEnvironment(pid: number): boolean {
   const fields = readStatFields(pid);
   const [state = 'X'] = fields;
@@ -49,13 +54,13 @@ function hasNoEnvironment(pid: number): boolean {
     Number,
   );
   const isKernelThread = ((flags ?? 0) & 0x0020_0000) !== 0;
-  // A new program's environment is also empty while the kernel sets it up. Its code address is set
-  // only after that.
+  // The environment is also empty in the middle of an exec. The kernel sets the code address
+  // afterward, so a nonzero `codeStart` rules that out.
   const isEmpty = start === end && end !== 0 && codeStart !== 0;
   return state === 'Z' || state === 'X' || isKernelThread || isEmpty;
 }
 
-/** Returns undefined if the process has exited. */
+/** Returns a process's parent ID and group ID, or undefined if it has exited. */
 export function readParentAndGroup(
   pid: number,
 ): Pick<ListedProcess, 'parent' | 'group'> | undefined {
@@ -102,7 +107,7 @@ export function listPids(): readonly number[] {
     .map(Number);
 }
 
-/** Returns the fields of /proc/PID/stat, starting with the state, which is the third one. */
+/** Returns the fields of /proc/PID/stat from the third one (the state) onward. */
 function readStatFields(pid: number): readonly string[] {
   const stat = readProcFile(pid, 'stat');
   return stat?.slice(stat.lastIndexOf(')') + 2).split(' ') ?? [];

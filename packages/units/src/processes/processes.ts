@@ -1,5 +1,5 @@
-// The interface to the machine's processes, for starting one in its own group, signaling groups and
-// checking whether a group is alive. The real implementation is here, and tests inject their own.
+// The interface for starting and signaling processes and process groups, with its implementation
+// for the host. Tests inject a fake.
 import { spawn } from 'node:child_process';
 import { closeSync, constants, openSync } from 'node:fs';
 import type { Duplex } from 'node:stream';
@@ -21,24 +21,30 @@ export type ProcessRequest = {
   /** stdout and stderr are appended to this file, unless `stdio` redirects them. */
   readonly logFile: string;
   readonly stdio?: StdioFiles;
-  /** Shell commands that change the limits of the shell's own process, $$, before it execs the program. */
+  /**
+   * Shell commands that set resource limits. They run in a shell that then execs the program, so $$
+   * is the program's process ID.
+   */
   readonly setup?: string;
   readonly umask: number | undefined;
-  /** File descriptors of this process to pass as fd 3 and up. The readiness pipe follows them. */
+  /** File descriptors that the process inherits as fd 3 and up. The readiness pipe, if any, comes after them. */
   readonly sockets?: readonly number[];
   /**
-   * If set, the process gets a pipe as fd 3. It writes READY=1 to the pipe, which also ties its
-   * lifetime to its owner.
+   * Called when the process writes READY=1 to the readiness pipe. If this is set, the process gets
+   * that pipe as fd 3, and can also watch it to detect that its owner has exited.
    */
   readonly onReady: (() => void) | undefined;
   /**
-   * If set, the process runs inside the node's root as this account, and paths and environment
-   * refer to that root.
+   * If set, the process runs inside the node's root directory as this account. The request's paths
+   * and environment are then relative to that root.
    */
   readonly account?: Account | undefined;
 };
 
-/** Paths on the host. Without `input` there is nothing to read, and an omitted output goes to the log. */
+/**
+ * Host paths for a process's stdin, stdout and stderr. By default, stdin is empty and both outputs
+ * go to the log.
+ */
 export type StdioFiles = {
   readonly input?: string;
   readonly output?: OutputFile;
@@ -55,40 +61,40 @@ export type ProcessExit = {
   readonly signal: NodeJS.Signals | null;
   readonly problem?: string;
   /**
-   * Set if this kind of node denied something to the process or a program that it called. Gives the
-   * reason and the remedy.
+   * Explains the failure and how to fix it, if the process or one of its children attempted
+   * something that this kind of node does not allow.
    */
   readonly refusal?: string;
 };
 
 export type StartedProcess = {
-  /** Also the process group ID. Undefined if the process could not be started. */
+  /** The process ID, which is also its process group ID. Undefined if the process could not be started. */
   readonly pid: number | undefined;
-  /** Never rejects. */
+  /** Resolves when the process exits. Never rejects. */
   readonly exited: Promise<ProcessExit>;
-  /** Set if the program needs preparation first. Resolves once the program itself is running. */
+  /** Resolves once the program itself is running. Present only if a wrapper has to do some setup first. */
   readonly begun?: Promise<void>;
 };
 
 export interface Processes {
   start(request: ProcessRequest): StartedProcess;
   /**
-   * Returns the program that a started wrapper process runs. Undefined if the started process is
-   * the program itself, or the program is not running yet.
+   * Given the ID of a wrapper process, returns the IDs of the program that it runs. Returns
+   * undefined if there is no wrapper, or the program is not running yet.
    */
   programOf?(pid: number): ProgramIds | undefined;
-  /** Signals all members of a group. As with `signalProcess`, a target that no longer exists is not an error. */
+  /** Signals every process in a group. Neither this nor `signalProcess` throws if the target no longer exists. */
   signalGroup(group: number, signal: NodeJS.Signals): void;
   signalProcess(pid: number, signal: NodeJS.Signals): void;
-  /** False if only zombies remain. */
+  /** Whether any process in the group is still running. Zombies do not count. */
   isGroupAlive(group: number): boolean;
-  /** False for a zombie. */
+  /** Whether the process is still running. A zombie does not count. */
   isProcessAlive(pid: number): boolean;
   /** Lists the running processes of one invocation of a unit, regardless of their group. */
   processesOf?(invocation: string): readonly ListedProcess[];
   /**
-   * Finds a process by its ID in the units' PID namespace. Omitted if units share the host's
-   * namespace with all other processes.
+   * Finds a process by its ID in the units' PID namespace. Not implemented if units run in the
+   * host's namespace.
    */
   find?(inside: number): ListedProcess | undefined;
   /** Opens a datagram socket at a host path, for notifications from the units' programs (sd_notify(3)). */
@@ -119,8 +125,8 @@ export const machineProcesses: Processes = {
 };
 
 /**
- * Starts the process on the host. `onPipe` receives the other end of the pipe that is passed as its
- * last file descriptor.
+ * Starts a process on the host. If `onPipe` is given, the process gets a pipe as its last file
+ * descriptor, and `onPipe` receives the other end.
  */
 export function startProcess(
   request: ProcessRequest,
@@ -148,7 +154,8 @@ export function startProcess(
       openStream(stream, path, outputFlags[mode]);
     const input = stdio.input === undefined ? 'ignore' : openStream('STDIN', stdio.input, 'r');
     const output = stdio.output === undefined ? openLog() : openOutput('STDOUT', stdio.output);
-    // Share one descriptor. Two would have separate file offsets and overwrite each other.
+    // If stdout and stderr go to the same file, share one descriptor. With separate file offsets
+    // they would overwrite each other.
     const isShared = stdio.errors !== undefined && stdio.errors.path === stdio.output?.path;
     const errors = isShared
       ? output
@@ -190,14 +197,17 @@ const optionByStream = {
 } as const;
 type Stream = keyof typeof optionByStream;
 
-/** The same flags as in systemd. `write` starts at offset 0 without truncating the file. */
+/**
+ * The open(2) flags for each output mode, as in systemd. `write` starts at offset 0 without
+ * truncating the file.
+ */
 const outputFlags = {
   write: constants.O_WRONLY | constants.O_CREAT,
   append: 'a',
   truncate: 'w',
 } as const;
 
-/** With `setup`, the command is a shell that runs the setup and then execs the program. */
+/** Returns the command to spawn. If `setup` is set, that is a shell that runs it and then execs the program. */
 function buildCommand({
   file,
   words: args,
@@ -232,7 +242,10 @@ function sendSignal(target: number, signal: NodeJS.Signals): void {
   }
 }
 
-/** Unreaped zombies keep a group ID alive, but do not count as members. */
+/**
+ * Whether the group contains a process that is not a zombie. kill(2) cannot tell, because it also
+ * succeeds for zombies.
+ */
 function hasLiveMember(group: number): boolean {
   try {
     return listPids().some((pid) => readParentAndGroup(pid)?.group === group);

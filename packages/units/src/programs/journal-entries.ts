@@ -1,5 +1,5 @@
-// Parses a unit's log into journal entries, from both its programs and the supervisor, and formats
-// them. A program's line without a timestamp inherits that of the previous line.
+// Parses a unit's log into journal entries, and formats them. The log mixes lines from the unit's
+// programs and from the supervisor. A line without a timestamp inherits that of the previous line.
 import { isSupervisorLine } from '../services/unit-journal.js';
 
 export type JournalEntry = {
@@ -11,7 +11,7 @@ export type JournalEntry = {
   readonly message: string;
 };
 
-/** `previousTime` is the timestamp of the line that precedes `lines`. */
+/** Converts log lines to entries. `previousTime` is the timestamp of the line before `lines`, if known. */
 export function parseEntries(
   unit: string,
   lines: readonly string[],
@@ -32,7 +32,10 @@ export function parseEntries(
   });
 }
 
-/** Returns undefined for a program's line that only resembles a supervisor line. */
+/**
+ * Parses a supervisor's JSON log line. Returns undefined if it is not valid JSON, because a program
+ * can print a line that looks similar.
+ */
 function parseFields(line: string): Readonly<Record<string, string | undefined>> | undefined {
   try {
     return JSON.parse(line) as Readonly<Record<string, string | undefined>>;
@@ -41,7 +44,7 @@ function parseFields(line: string): Readonly<Record<string, string | undefined>>
   }
 }
 
-/** Corral's own programs log the time as the first field. */
+/** Extracts the timestamp from a JSON log line. Corral's own programs write it as the first field. */
 function parseTimestamp(line: string): number | undefined {
   const [, text] = /^\{"time":"([^"]+)"/.exec(line) ?? [];
   const time = Date.parse(text ?? '');

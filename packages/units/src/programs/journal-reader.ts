@@ -17,7 +17,7 @@ export class JournalReader {
   /** The timestamp of the last entry. */
   #lastTime: number | undefined;
 
-  /** `from` has the same meaning as in `UnitLogs.read`. */
+  /** Starts reading at byte offset `from`. A negative offset counts from the end of the log. */
   constructor(logs: Logs, unit: string, from = 0) {
     this.#logs = logs;
     this.#unit = unit;
@@ -35,7 +35,8 @@ export class JournalReader {
     for (;;) {
       const { from, bytes, size } = await this.#logs.read(this.#unit, this.#offset);
       if (from !== this.#offset) {
-        // The log was started afresh, or this is the first read from a negative offset.
+        // The chunk does not continue the previous one, because the log was reset or the offset was
+        // negative.
         this.#splitter = new LineSplitter();
         this.#isFirstLinePartial = from > 0;
       }
@@ -59,8 +60,8 @@ export class JournalReader {
 const tailBytes = 64 * 1024;
 
 /**
- * Returns the last `count` entries of a log in order, or all if `count` is infinite, and a reader
- * that continues after them.
+ * Returns the last `count` entries of a log, oldest first, and a reader for the entries that
+ * follow. `count` may be Infinity.
  */
 export async function readLastEntries(
   logs: Logs,
@@ -82,7 +83,8 @@ export async function readLastEntries(
       for (const entry of batch) entries.push(entry);
       if (entries.length > count) entries = count === 0 ? [] : entries.slice(-count);
     }
-    // Require one extra entry, which provides the timestamp for following lines that have none.
+    // Read more than `count` entries, because the first one returned may inherit its timestamp from
+    // the one before it.
     if (readsWholeLog || readCount > count) return { entries, reader };
   }
 }
@@ -116,7 +118,7 @@ export async function* mergeByTime(
   }
 }
 
-/** Every cursor must have an entry left. */
+/** Returns the cursor whose next entry is the oldest. Every cursor must have an entry left. */
 function earliest(cursors: readonly Cursor[]): Cursor {
   const nextTime = ({ entries, index }: Cursor): number => entries[index]?.time ?? Infinity;
   return cursors.reduce((first, cursor) => (nextTime(cursor) < nextTime(first) ? cursor : first));

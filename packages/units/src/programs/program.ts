@@ -17,7 +17,7 @@ export type ProgramContext = {
   readonly stderr: (text: string) => void;
 };
 
-/** Returns undefined if the program is not running on a process node. */
+/** Connects a program to the node that it runs on. Returns undefined if it is not running on a process node. */
 export function createProgramContext({
   env,
   stdout,
@@ -55,7 +55,7 @@ export type ParsedOptions<T extends Options> = {
 /** An invalid command line. */
 export class UsageError extends Error {}
 
-/** Throws UsageError. */
+/** Parses options and positional arguments. Throws UsageError if they are invalid. */
 export function parseCommandLine<const T extends Options>(
   args: readonly string[],
   options: T,

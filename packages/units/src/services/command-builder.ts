@@ -22,14 +22,14 @@ import type { Account } from '../processes/accounts.js';
 import { CannotRun } from '../processes/cannot-run.js';
 import type { ProcessRequest } from '../processes/processes.js';
 
-/** Translates a unit's settings into what a process on the host needs. */
+/** Translates the paths, arguments and environment in a unit file to their equivalents on the host. */
 export type ProcessMapping = {
-  /** The address on which the node's socket units listen. Without one, they can only listen on paths. */
+  /** The IP address on which the node's socket units listen. Without it, only Unix sockets work. */
   readonly address?: string;
   readonly specifiers: Omit<SpecifierValues, 'unit'>;
   /** Set for every process of the node. The unit's own variables override it. */
   readonly baseEnvironment: Readonly<Record<string, string>>;
-  /** In this method and in `mapWords`, `workingDir` is the program's working directory. */
+  /** Translates a program's environment for the host. `workingDir` is the program's working directory. */
   mapEnvironment(
     environment: Readonly<Record<string, string>>,
     workingDir: string,
@@ -37,8 +37,8 @@ export type ProcessMapping = {
   /** Selects the variables that a program on the host receives. If omitted, it receives all of them. */
   passOn?(environment: Readonly<Record<string, string>>, path: string): Record<string, string>;
   /**
-   * Returns the executable and the arguments that precede the unit's own, or undefined if the
-   * program does not exist.
+   * Resolves a unit's program path to the host executable, plus any arguments (`words`) to insert
+   * before the unit's own. Returns undefined if the program does not exist.
    */
   resolveExecutable(
     path: string,
@@ -49,20 +49,29 @@ export type ProcessMapping = {
     workingDir: string,
     program: { readonly path: string; readonly environment: Readonly<Record<string, string>> },
   ): readonly string[];
-  /** Whether `path` is one of Corral's servers, which hold their owner's pipe and write READY=1 to it. */
+  /**
+   * Whether `path` is one of Corral's own servers. These report READY=1 on an inherited pipe, which
+   * also ties their lifetime to the supervisor.
+   */
   isOwnServer(path: string): boolean;
-  /** Omitted if every program runs directly on the host. */
+  /**
+   * The mapping for programs that run inside the node's root directory. Omitted if every program
+   * runs directly on the host.
+   */
   readonly inside?: InsideMapping;
 };
 
 /** The mapping for programs that run inside the node's root, where the unit's paths apply unchanged. */
 export type InsideMapping = {
   runsInside(path: string, args: readonly string[]): boolean;
-  /** Returns the reason, if one is known, why a program can run neither inside the root nor on the host. */
+  /**
+   * Explains why a program cannot run, either inside the root or on the host. Returns undefined if
+   * no problem is known.
+   */
   problem(path: string, args: readonly string[]): string | undefined;
   /**
-   * Called before a start. Resolves with the reason why a unit with these commands cannot start, if
-   * there is one.
+   * Checks a unit's commands before it starts. Resolves with the reason for rejecting the unit, or
+   * undefined if it may start.
    */
   refusal(lines: readonly ExecLine[], unit: string): Promise<string | undefined>;
   mapEnvironment(environment: Readonly<Record<string, string>>): Record<string, string>;
@@ -81,11 +90,11 @@ type CommandBuilderOptions = {
   readonly root: string;
   readonly logFile: string;
   readonly mapping: ProcessMapping;
-  /** Passed only to the main program. */
+  /** Returns the listening sockets that the main program inherits. Other commands get none. */
   readonly sockets?: () => readonly PassedSocket[];
 };
 
-/** Builds the process requests of one unit. Files are reread for every command. */
+/** Builds the process requests for one unit's commands. Environment files are reread for every command. */
 export class CommandBuilder {
   readonly #options: CommandBuilderOptions;
 
@@ -119,21 +128,26 @@ export class CommandBuilder {
     removeDirectories(this.#directories(), this.#options.root, isRestarting);
   }
 
-  /** Throws CannotRun in the cases where systemd's forked process would exit before it execs the program. */
+  /**
+   * Builds the process request for one command. Throws `ExecError` if setup fails, for example
+   * because the program or the user does not exist.
+   */
   build(
     line: ExecLine,
     onReady: (() => void) | undefined,
     extraEnvironment: Readonly<Record<string, string>>,
   ): ProcessRequest {
     const { service, sockets } = this.#options;
-    // Corral's own servers open their ports themselves.
+    // `onReady` is set only for Corral's own servers. They open their own ports, so they inherit no
+    // sockets.
     const isMainProcess = onReady === undefined && service.execStart.includes(line);
     const passedSockets = (isMainProcess ? sockets?.() : undefined) ?? [];
     if (passedSockets.length === 0) return this.#build(line, onReady, extraEnvironment);
     const names = passedSockets.map(({ name }) => name).join(':');
     const variables = { LISTEN_FDS: String(passedSockets.length), LISTEN_FDNAMES: names };
     const request = this.#build(line, onReady, { ...extraEnvironment, ...variables });
-    // Only the new process knows its PID before the exec, so its shell sets LISTEN_PID.
+    // LISTEN_PID must be the program's own PID, which is unknown until it is spawned. The wrapper
+    // shell sets it before the exec.
     const setup = [request.setup, 'LISTEN_PID=$$', 'export LISTEN_PID'];
     return {
       ...request,
@@ -279,7 +293,7 @@ export class CommandBuilder {
       const equals = text.indexOf('=');
       const name = equals < 0 ? text : text.slice(0, equals);
       if (equals < 0 || environment[name] === text.slice(equals + 1)) {
-        // Delete the key. The mapping rebuilds the environment, and an unset variable is not passed on.
+        // Delete the key, so that the variable is not passed to the program.
         Reflect.deleteProperty(environment, name);
       }
     }

@@ -29,7 +29,10 @@ export function describeExit({ code, signal, problem, refusal }: ProcessExit): s
   return refusal === undefined ? description : `${description} (${refusal})`;
 }
 
-/** A program that exits successfully when it should have kept running violates the protocol of its Type=. */
+/**
+ * Maps a startup error to a systemd result. A program that exits with 0 when it should have kept
+ * running gets the result `protocol`.
+ */
 export function errorToResult(error: unknown): ServiceResult {
   if (error instanceof ProtocolBroken) return 'protocol';
   if (error instanceof CannotRun) return 'exit-code';

@@ -40,7 +40,10 @@ export class MainProcess {
   #socket: NotifySocket | undefined;
   #watchdog: Timer | undefined;
   #markReady = (): void => undefined;
-  /** A token that identifies the current start. Undefined after `close`. */
+  /**
+   * Identifies the current start attempt, so that callbacks from an earlier one can be ignored.
+   * Undefined after `close`.
+   */
   #runToken: object | undefined;
 
   constructor(options: MainProcessOptions) {
@@ -74,7 +77,7 @@ export class MainProcess {
     });
   }
 
-  /** Resolves when the service is up. `signal` aborts the wait for a PID file. */
+  /** Starts the main process, and resolves when the service is up. `signal` aborts the wait for a PID file. */
   async start(line: ExecLine, signal: AbortSignal): Promise<void> {
     if (this.#options.service.type === 'forking') await this.#startForking(line, signal);
     else await this.#startDirectly(line);
@@ -129,7 +132,7 @@ export class MainProcess {
     await commands.run(line);
     const main =
       service.pidFile === undefined ? this.#guessMain() : await this.#readPidFile(signal);
-    // Without a known main process, the service is up until all its processes have exited.
+    // If the main process is unknown, the service stays active until all of its processes have exited.
     processes.setMain(main && processes.adopt(main), onExit);
     const runToken = this.#runToken;
     if (main !== undefined) return;
@@ -138,7 +141,10 @@ export class MainProcess {
     });
   }
 
-  /** Guesses that the main process is the only one whose parent is not part of the service. */
+  /**
+   * Guesses the main process of a forking service that has no PID file. The guess succeeds if
+   * exactly one process has a parent outside the service.
+   */
   #guessMain(): ListedProcess | undefined {
     const { service, processes } = this.#options;
     const running = processes.list();
@@ -149,7 +155,8 @@ export class MainProcess {
   async #readPidFile(signal: AbortSignal): Promise<ListedProcess | undefined> {
     const { service, root, processes, builder, clock } = this.#options;
     const path = builder.expand(service.pidFile ?? '');
-    // Require two empty polls in a row, because one process may exit just as it starts the next.
+    // Give up only after two consecutive polls find no processes. A single poll can miss a parent
+    // that exits just as it forks.
     for (let wasEmpty = false; ;) {
       const pid = readPid(resolveInRoot(root, path));
       const mainProcess = pid === undefined ? undefined : processes.find(pid);

@@ -4,7 +4,7 @@ import { constants } from 'node:os';
 import type { Service } from '../options/service.js';
 import type { ProcessExit } from '../processes/processes.js';
 
-/** systemd's Result= of a unit. */
+/** How a service's last run ended, as in systemd's Result property. */
 export type ServiceResult =
   | 'success'
   | 'exit-code'
@@ -29,8 +29,8 @@ const coreSignals = new Set([
 ]);
 
 /**
- * An exit is clean with code 0, a status in SuccessExitStatus=, or one of `cleanSignals` unless the
- * service is a oneshot. An unknown status is not clean.
+ * Whether an exit counts as success. That is exit code 0, a status in SuccessExitStatus=, or,
+ * except for a oneshot service, one of `cleanSignals`. An unknown status is a failure.
  */
 export function isCleanExit(exit: ProcessExit, service: Service): boolean {
   if (exit.code === 0) return true;

@@ -27,7 +27,7 @@ type RunningServiceOptions = {
   readonly logger: Logger;
   /** The unit's log. */
   readonly journal: Logger;
-  /** Shown while the service is active. */
+  /** A remark that appears as the service's status reason while it is active. */
   readonly note: string | undefined;
   readonly onChange: OnServiceChange;
 };
@@ -38,7 +38,7 @@ export class RunningService {
   readonly #processes: ServiceProcesses;
   readonly #commands: ServiceCommands;
   readonly #main: MainProcess;
-  /** Describes how the service last ended. */
+  /** Describes how the service last exited, for the message shown when it hits the start limit. */
   #lastExitReason: string | undefined;
   #isStartRequested = false;
   #restartTimer: Timer | undefined;
@@ -47,14 +47,14 @@ export class RunningService {
   /** Aborts whatever the current start is waiting for. */
   #startController = new AbortController();
   /**
-   * During a start, an exit of the main process is saved in `#exitDuringStart` and handled when the
-   * start completes.
+   * True during a start. If the main process exits in that time, handling is deferred through
+   * `#exitDuringStart` until the start completes.
    */
   #isStarting = false;
-  /** Whether the last stop timed out while something was still running. */
+  /** Whether the last stop exceeded TimeoutStopSec=. */
   #hadToKill = false;
   #exitDuringStart: ProcessExit | undefined;
-  /** Set if the supervisor killed the service, with the reason. */
+  /** Why the supervisor killed the service (watchdog or run time limit), if it did. */
   #killCause: { readonly result: ServiceResult; readonly description: string } | undefined;
   /** The service's last STATUS= text. */
   #status: string | undefined;
@@ -94,7 +94,7 @@ export class RunningService {
     return this.#processes.program?.pid ?? this.#processes.main;
   }
 
-  /** The same process's PID inside the node, which commands see as $MAINPID. */
+  /** The main process's PID inside the node, which commands see as $MAINPID. */
   get pidInside(): number | undefined {
     return this.#processes.program?.inside ?? this.#processes.main;
   }
@@ -107,7 +107,7 @@ export class RunningService {
     this.#isStartRequested = true;
     const { name, service, clock, startLimit, note, journal } = this.#options;
     if (!startLimit.tryStart(clock.now(), service)) {
-      // Include the last exit, because the cause of the repeated starts is the useful part.
+      // Include the last exit reason, which explains why the service kept restarting.
       const prefix = this.#lastExitReason === undefined ? '' : `${this.#lastExitReason}; `;
       const reason = `${prefix}started too often (start limit hit)`;
       this.state.set('failed', 'failed', { result: 'start-limit-hit', reason });
@@ -128,7 +128,8 @@ export class RunningService {
     const deadline = clock.setTimer(service.timeoutStartMs, () => {
       startup.isTimedOut = true;
       this.#startController.abort();
-      // The start waits for its command, which KillMode= may spare, so follow up with SIGKILL.
+      // KillMode= may leave the start command running, and the start would wait for it forever.
+      // Follow up with SIGKILL.
       void this.#processes.terminate().then(() => this.#processes.signalAll('SIGKILL'));
     });
     try {
@@ -153,7 +154,7 @@ export class RunningService {
     return this.#finishStart();
   }
 
-  /** Returns false if ExecCondition= prevents the start. */
+  /** Runs the start commands in order. Returns false if ExecCondition= prevents the start. */
   async #runCommands(): Promise<boolean> {
     const { service, builder } = this.#options;
     const commands = this.#commands;
@@ -176,8 +177,8 @@ export class RunningService {
   }
 
   /**
-   * Returns a reason if a condition command exits with 1 to 254. Any other unsuccessful exit is a
-   * failure and throws.
+   * Runs ExecCondition=. An exit code from 1 to 254 means that the condition is not met, and the
+   * reason is returned. Any other failure throws.
    */
   async #checkExecCondition(): Promise<string | undefined> {
     try {
@@ -195,7 +196,10 @@ export class RunningService {
     if (this.#isStartRequested) this.state.set('activating', sub);
   }
 
-  /** A simple service counts as started once its process runs, however quickly it exits. */
+  /**
+   * Sets the service's state after its start commands have succeeded. A simple service counts as
+   * started once its process runs, even if it exits at once.
+   */
   #finishStart(): JobResult {
     const { name, service, note, journal, clock } = this.#options;
     const earlyExit = this.#exitDuringStart;
@@ -242,8 +246,8 @@ export class RunningService {
   }
 
   /**
-   * Runs ExecStop, sends KillSignal according to KillMode and SIGKILL after TimeoutStopSec, then
-   * runs ExecStopPost.
+   * Stops the service. Runs ExecStop=, sends KillSignal= according to KillMode=, escalates to
+   * SIGKILL after TimeoutStopSec=, and finally runs ExecStopPost=.
    */
   stop(): Promise<void> {
     this.#stopping ??= this.#stop().finally(() => {
@@ -327,7 +331,7 @@ export class RunningService {
     this.state.set('inactive', 'dead', { result: 'success', reason: undefined });
   }
 
-  /** Restarts and the watchdog are suspended while the node is paused. */
+  /** Pauses or resumes all processes of the service. Restarts and the watchdog are suspended during a pause. */
   signal(signal: 'SIGSTOP' | 'SIGCONT'): void {
     this.#processes.signalAll(signal);
     this.#restartTimer?.cancel();
@@ -364,8 +368,8 @@ export class RunningService {
   }
 
   /**
-   * Handles an end that was not requested. Terminates the remaining processes, and schedules a
-   * restart if the policy calls for one.
+   * Handles a service that failed to start or exited on its own. Terminates its remaining
+   * processes, and schedules a restart if Restart= calls for one.
    */
   #handleEnd(
     result: ServiceResult,
@@ -376,7 +380,7 @@ export class RunningService {
     const willRestart = !isPermanent && mayRestart(service, result, this.#processes.mainExit);
     this.#lastExitReason = description;
     this.#runtimeTimer?.cancel();
-    // A service that had started and exited cleanly runs its stop commands too.
+    // As in systemd, ExecStop= also runs when a started service exits cleanly on its own.
     const stopped = hasStarted && result === 'success' ? this.#runStop(result) : Promise.resolve();
     this.#cleanup = stopped
       .then(() => this.#terminateProcesses())
@@ -405,7 +409,10 @@ export class RunningService {
     await this.#terminateProcesses();
   }
 
-  /** With `isStop`, also goes through the sub-states of a requested stop. */
+  /**
+   * Terminates the service's remaining processes. With `isStop`, also reports the stop-sigterm and
+   * stop-sigkill sub-states.
+   */
   async #terminateProcesses(isStop = false): Promise<void> {
     if (isStop && this.state.active !== 'inactive' && this.state.active !== 'failed') {
       this.state.set('deactivating', 'stop-sigterm');
@@ -418,7 +425,10 @@ export class RunningService {
       this.#options.logger.warn('some processes are still running', { unit: this.#options.name });
   }
 
-  /** A method prevents TypeScript from narrowing the field, which a stop can change while a start is waiting. */
+  /**
+   * Whether the service is still meant to run. A stop can change this across an `await`, so it is a
+   * method, which TypeScript does not narrow.
+   */
   #shouldRun(): boolean {
     return this.#isStartRequested;
   }

@@ -23,7 +23,7 @@ type ServiceCommandsOptions = {
   readonly processes: ServiceProcesses;
   readonly clock: Clock;
   readonly journal: Logger;
-  /** False during a stop, when the exit of the main process is expected and not logged. */
+  /** Whether the service is meant to be running. False during a stop, when the main process is expected to exit. */
   readonly shouldRun: () => boolean;
 };
 
@@ -37,7 +37,7 @@ export class ServiceCommands {
     this.#options = options;
   }
 
-  /** Begins a new start, which `signal` can abort. Returns its invocation ID. */
+  /** Prepares a new invocation (one start of the service), and returns its ID. `signal` aborts the start. */
   startInvocation(signal: AbortSignal): string {
     this.#startSignal = signal;
     const invocation = randomUUID().replaceAll('-', '');
@@ -66,9 +66,9 @@ export class ServiceCommands {
   }
 
   /**
-   * Runs control commands in sequence until one fails. The command that is running when `limitMs`
-   * expires is killed. Returns true only if all succeed. The unit's log has the reason for a
-   * failure.
+   * Runs commands such as ExecStop= in sequence, and returns whether all of them succeeded. Stops
+   * at the first failure, and records it in the unit's log. A command that is still running after
+   * `limitMs` in total is killed.
    */
   async runWithin(
     limitMs: number,
@@ -99,8 +99,8 @@ export class ServiceCommands {
   }
 
   /**
-   * Runs one command to completion, or kills it when `signal` aborts. Rejects with CommandFailed
-   * unless the command is allowed to fail.
+   * Runs one command to completion, or kills it when `signal` aborts. If it fails, rejects with
+   * `CommandFailedError`, unless it has the "-" prefix.
    */
   async run(
     line: ExecLine,
@@ -119,7 +119,7 @@ export class ServiceCommands {
     throw new CommandFailed(line.path, exit);
   }
 
-  /** Logs an exit, unless it is that of a main process that was asked to stop. */
+  /** Records a process's exit in the unit's log. The expected exit of the main process during a stop is skipped. */
   logExit(exit: ProcessExit, kind = 'Main'): void {
     const { name, journal, shouldRun } = this.#options;
     const fields = exit.problem === undefined ? {} : { reason: exit.problem };
@@ -153,8 +153,8 @@ export class ServiceCommands {
 }
 
 /**
- * The variables that tell stop commands how the service ended, as far as that is known.
- * (systemd.exec(5), $EXIT_CODE)
+ * Returns the variables, such as $SERVICE_RESULT and $EXIT_CODE, that tell stop commands how the
+ * service ended. Unknown values are omitted. (systemd.exec(5))
  */
 export function exitVariables(result: ServiceResult, exit: ProcessExit | undefined): Environment {
   const { code = null, signal = null } = exit ?? {};

@@ -1,5 +1,5 @@
-// Tracks, signals and terminates the processes of one service. These are its main process, its
-// process groups, and the processes that left those groups. (systemd.kill(5))
+// Tracks, signals and terminates all processes of one service, including those that have left its
+// process groups. (systemd.kill(5))
 import type { Clock } from '@corral/kit';
 import type { Service } from '../options/service.js';
 import type { ListedProcess, ProgramIds } from '../processes/process-table.js';
@@ -10,21 +10,22 @@ import type {
   StartedProcess,
 } from '../processes/processes.js';
 
-/** A group should be gone right after SIGKILL. Anything that remains after this long cannot be killed. */
+/** How long to wait for processes to exit after SIGKILL. Any that remain are considered unkillable. */
 const killWaitMs = 2_000;
 const pollMs = 20;
 /**
- * Poll intervals for processes that are not our children: an adopted main process, and all
- * processes of a service without one.
+ * How often to check whether an adopted main process is still alive. It is not our child, so there
+ * is no exit event.
  */
 const adoptedPollMs = 200;
+/** How often to check whether a service with no known main process has exited. */
 const allExitedPollMs = 1_000;
 
 type MainHandle = {
   /** Undefined if the process could not be started. */
   readonly pid: number | undefined;
   readonly exited: Promise<ProcessExit>;
-  /** Set only for an adopted process. */
+  /** Set only for an adopted process, that is, one that the supervisor did not spawn. */
   readonly ids?: ProgramIds;
 };
 
@@ -32,9 +33,12 @@ export class ServiceProcesses {
   readonly #processes: Processes;
   readonly #service: Service;
   readonly #clock: Clock;
-  /** The groups that may still have members, each with a promise for the exit of its leader. */
+  /** The process groups that may still have members. Each maps to a promise that resolves when its leader exits. */
   readonly #groups = new Map<number, Promise<unknown>>();
-  /** The INVOCATION_ID of the last start, which identifies its processes on platforms that can list them. */
+  /**
+   * The INVOCATION_ID of the last start. The service's processes inherit it, so they can be found
+   * in the process table.
+   */
   #invocation = '';
   #main: MainHandle | undefined;
   #mainExit: ProcessExit | undefined;
@@ -55,7 +59,7 @@ export class ServiceProcesses {
     return this.#mainExit;
   }
 
-  /** The actual program, if the main process is a wrapper that waits for it. */
+  /** The IDs of the service's actual program, if the main process is a wrapper or was adopted. */
   get program(): ProgramIds | undefined {
     const { pid, ids } = this.#main ?? {};
     return ids ?? (pid === undefined ? undefined : this.#processes.programOf?.(pid));
@@ -83,7 +87,10 @@ export class ServiceProcesses {
     });
   }
 
-  /** Tracks a process that was not started here. Its exit can be detected, but its status is unknown. */
+  /**
+   * Tracks a process that the supervisor did not spawn, such as a forked daemon. Its exit is
+   * detected by polling, so its exit status is unknown.
+   */
   adopt(process: ListedProcess): MainHandle {
     this.#groups.set(process.group, Promise.resolve());
     const exited = this.#pollUntil(
@@ -121,7 +128,7 @@ export class ServiceProcesses {
     return this.list().find((entry) => entry.inside === inside) ?? this.#processes.find?.(inside);
   }
 
-  /** Also signals the processes that have left the service's groups. */
+  /** Signals every process of the service, including those that have left its process groups. */
   signalAll(signal: NodeJS.Signals): void {
     this.#discoverGroups();
     this.#signalGroups(signal);
@@ -143,9 +150,9 @@ export class ServiceProcesses {
   }
 
   /**
-   * Terminates the groups according to KillMode, and waits until they are gone. Calls `onKill`
-   * before sending SIGKILL, with `isTimedOut` set if the stop timeout expired. Returns false if any
-   * processes survive.
+   * Terminates the service's processes according to KillMode=, and waits for them to exit. Returns
+   * false if any survive. `onKill` is called just before SIGKILL is sent, and is told whether the
+   * stop timeout expired.
    */
   async terminate(onKill: (isTimedOut: boolean) => void = () => undefined): Promise<boolean> {
     const { killMode, killSignal, sendSigkill, sendSighup, timeoutStopMs } = this.#service;
@@ -176,7 +183,10 @@ export class ServiceProcesses {
     return this.kill(this.#service.finalKillSignal);
   }
 
-  /** Sends `signal` to groups that appear while waiting or, with `isRepeated`, to all groups on every poll. */
+  /**
+   * Waits up to `limitMs` for all process groups to exit, and returns whether they did. Groups that
+   * appear in the meantime are sent `signal`. With `isRepeated`, all groups get it on every poll.
+   */
   async #waitUntilGone(
     limitMs: number,
     signal: NodeJS.Signals,
@@ -202,7 +212,8 @@ export class ServiceProcesses {
   }
 
   #liveGroups(): readonly number[] {
-    // A child's exit is reported by an event. Other processes have to be polled.
+    // If the main process is our child, its group counts as alive until its exit event arrives.
+    // Other groups are polled.
     const child = this.#main?.ids === undefined ? this.main : undefined;
     for (const group of [...this.#groups.keys()]) {
       if (group !== child && !this.#processes.isGroupAlive(group)) this.#groups.delete(group);
@@ -226,7 +237,7 @@ export class ServiceProcesses {
     return { code: null, signal: null };
   }
 
-  /** Returns false if `limitMs` expires first. */
+  /** Waits for `promise`, and returns false if `limitMs` expires first. */
   async #settlesWithin(promise: Promise<unknown>, limitMs: number): Promise<boolean> {
     const controller = new AbortController();
     const timeout = this.#clock.sleep(limitMs, { signal: controller.signal }).then(

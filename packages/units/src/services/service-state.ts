@@ -11,25 +11,28 @@ export type UnitState = {
   readonly name: string;
   readonly state: 'active' | 'inactive' | 'activating' | 'failed' | 'skipped';
   /**
-   * Refines `state`. `done` is an inactive oneshot that completed and was not stopped. `restarting`
-   * is an activating service that failed and is waiting for its next start (systemd's sub-state
-   * auto-restart).
+   * Adds detail to `state`:
+   * - `done`: an inactive oneshot service that ran to completion instead of being stopped.
+   * - `restarting`: an activating service that is waiting to be restarted (systemd's auto-restart).
    */
   readonly detail?: 'done' | 'restarting' | undefined;
   readonly reason: string | undefined;
   readonly pid: number | undefined;
-  /** The ignored settings in the unit's files, each with its location. Absent if there are none. */
+  /** Warnings about ignored settings in the unit's files, each with its location. Absent if there are none. */
   readonly warnings?: readonly string[];
 };
 
 type StateChange = {
   readonly result?: ServiceResult;
   readonly reason?: string | undefined;
-  /** The service completed, as opposed to being stopped. systemd does not distinguish the two. */
+  /** Whether the service ran to completion instead of being stopped. systemd does not distinguish the two. */
   readonly isDone?: boolean;
 };
 
-/** `isSummaryChanged` is true if the state that `corral status` shows has changed too. */
+/**
+ * Called when a service's active state or sub-state changes. `isSummaryChanged` is true if the
+ * simplified state in `corral status` changed too.
+ */
 export type OnServiceChange = (isSummaryChanged: boolean) => void;
 
 export class ServiceState {
@@ -38,9 +41,9 @@ export class ServiceState {
   /** The result of the last run. */
   result: ServiceResult = 'success';
   reason: string | undefined;
-  /** When the unit entered its active state, in milliseconds since the Unix epoch. */
+  /** When `active` last changed, in milliseconds since the Unix epoch. */
   since: number | undefined;
-  /** The simplified state that `corral status` shows. It has no value for a stop in progress. */
+  /** The simplified state that `corral status` shows. It keeps its previous value while the unit is stopping. */
   summary: Exclude<UnitState['state'], 'skipped'> = 'inactive';
   #isDone = false;
   readonly #clock: Clock;
@@ -57,7 +60,7 @@ export class ServiceState {
     return this.#isDone ? 'done' : undefined;
   }
 
-  /** Fields omitted from `change` keep their values, except `isDone`. */
+  /** Updates the state. An omitted `result` or `reason` keeps its value, and an omitted `isDone` is false. */
   set(active: ActiveState, sub: string, change: StateChange = {}): void {
     const isUnchanged = active === this.active && sub === this.sub;
     if (active !== this.active) this.since = this.#clock.wallTime();
@@ -72,7 +75,7 @@ export class ServiceState {
   }
 }
 
-/** Undefined means that the unit keeps its previous summary, as it does while stopping. */
+/** Maps each active state to its summary. Undefined means that the unit keeps its previous summary. */
 const summaryByActiveState: Readonly<Record<ActiveState, ServiceState['summary'] | undefined>> = {
   active: 'active',
   inactive: 'inactive',

@@ -31,7 +31,7 @@ export function formatExitStatus(exit: ProcessExit): string {
   return `code=${outcome}, status=${constants.signals[signal]}/${signal.replace('SIG', '')}`;
 }
 
-/** Starts a new line first if a program left the last one unterminated. */
+/** Appends a line to the log. If a program left the last line unterminated, a newline is inserted first. */
 function appendLine(path: string, line: string): void {
   try {
     const file = openSync(path, 'a+', 0o644);

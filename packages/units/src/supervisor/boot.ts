@@ -7,17 +7,17 @@ export type UnitCommand = { readonly command: string; readonly unit: string };
 
 export type BootOptions = {
   /**
-   * Units to start even if no target wants them. Defaults to the stack's units that the
-   * cloud-config configures.
+   * Units to start even if no target wants them. Defaults to etcd2 and locksmithd, if the
+   * cloud-config configures them.
    */
   readonly wanted?: readonly string[];
-  /** A unit that waits for slow jobs only if After= or Before= requires it. */
+  /** A unit that starts out of turn if earlier boot jobs are slow. It still honors After= and Before=. */
   readonly urgent?: string;
 };
 
 type BootPlan = {
   readonly wanted: readonly string[];
-  /** The units named by commands, which start one after another. */
+  /** The units that cloud-config commands start. They start one at a time, in this order. */
   readonly sequential: readonly string[];
 };
 
@@ -25,7 +25,10 @@ const bootTargets = ['sockets', 'timers', 'paths', 'multi-user', 'default'].map(
   (name) => `${name}.target`,
 );
 
-/** A unit named by a command starts in command order, even if a target also wants it. */
+/**
+ * Decides which units start at boot. If a unit is both wanted by a target and named by a command,
+ * the command determines when it starts.
+ */
 export function planBoot(
   root: string,
   commands: readonly UnitCommand[],
@@ -45,8 +48,8 @@ export function planBoot(
 }
 
 /**
- * Starts the stack's units that a cloud-config configures without an explicit command, as
- * corral-node.service does in a container.
+ * Returns the built-in units that the cloud-config configures. They start without an explicit
+ * command, as corral-node.service arranges in a container.
  */
 function configuredUnits(root: string): readonly string[] {
   const stackUnits = ['etcd2.service', 'locksmithd.service'];

@@ -1,5 +1,5 @@
-// A dry run of a boot. Predicts from the unit files under a root how the supervisor would treat
-// each unit, using its rules but starting nothing.
+// A dry run of a boot. It applies the supervisor's rules to a node's unit files and predicts which
+// units would start, without starting any.
 import { resolveAlias } from '../files/load.js';
 import type { JobResult } from '../manager/unit-manager.js';
 import { planBoot } from './boot.js';
@@ -13,11 +13,11 @@ export type DryRunUnit = {
   readonly name: string;
   readonly state: 'starts' | 'skipped' | 'failed';
   readonly reason?: string;
-  /** The ignored settings in the unit's files, each with its location. */
+  /** Warnings about ignored settings in the unit's files, each with its location. */
   readonly warnings: readonly string[];
 };
 
-/** Returns the units that a boot would start, including those that they pull in. */
+/** Predicts the outcome for each unit that a boot would try to start, including dependencies. */
 export function dryRunBoot(
   node: NodeUnitSource,
   commands: readonly UnitCommand[],
@@ -31,7 +31,8 @@ export function dryRunBoot(
   const verdicts = new Map<string, StartVerdict | undefined>();
   const getVerdict = (name: string): StartVerdict | undefined => {
     if (verdicts.has(name)) return verdicts.get(name);
-    // Break cycles. Units that wait for each other do not affect each other's verdict.
+    // Mark the unit as visited, so that a dependency cycle yields no verdict instead of recursing
+    // forever.
     verdicts.set(name, undefined);
     const after = plan.get(name)?.After ?? [];
     const verdict = decideStart(node, name, inspectNodeUnit(node, name), {

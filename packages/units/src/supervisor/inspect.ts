@@ -1,5 +1,5 @@
-// Classifies a unit name for the supervisor as a startable unit, a placeholder target that is
-// always active, a unit to skip with a reason, or a broken unit.
+// Loads a unit and decides whether the supervisor can run it. A unit is either startable, a
+// placeholder target that is always active, missing, skipped or broken.
 import { isShipped, findUnmetCheck } from '../conditions/conditions.js';
 import type { CheckContext } from '../conditions/conditions.js';
 import { loadUnit, resolveAlias } from '../files/load.js';
@@ -26,7 +26,7 @@ export type UnitInspection = (
   /** A target without a file, which has nothing to run or wait for. */
   | { readonly kind: 'placeholder' }
   | { readonly kind: 'not-found'; readonly reason: string }
-  /** `isUnmet` means that the cause is an unmet condition in a user's unit. */
+  /** `isUnmet` is true if a user's unit is skipped because one of its Condition… options is not met. */
   | { readonly kind: 'skipped'; readonly reason: string; readonly isUnmet?: boolean }
   | { readonly kind: 'failed'; readonly reason: string }
 ) & {
@@ -54,7 +54,7 @@ const unsupportedTypeReasons: ReadonlyMap<string, string> = new Map([
   ['device', 'process nodes have no devices'],
 ]);
 
-/** Never throws because of a unit file's contents. */
+/** Loads and classifies a unit. An invalid unit file is reported in the result instead of thrown. */
 export function inspectUnit(name: string, context: InspectContext): UnitInspection {
   const unsupportedReason = unsupportedNameReason(name);
   if (unsupportedReason !== undefined) return { kind: 'skipped', reason: unsupportedReason };
@@ -82,7 +82,10 @@ function unsupportedNameReason(name: string): string | undefined {
   return unsupportedTypeReasons.get(type) ?? `the embedded supervisor does not run ${type} units`;
 }
 
-/** Determines a unit's load state, ignoring its conditions. Never throws because of a unit file's contents. */
+/**
+ * Determines a unit's load state, without evaluating its conditions. An invalid unit file is
+ * reported in the result instead of thrown.
+ */
 export function getLoadInfo(name: string, context: InspectContext): UnitLoadInfo {
   const loaded = catchUnitError(() => loadUnit(context.root, name));
   if (loaded instanceof UnitError) return { loadState: 'bad-setting', reason: loaded.message };
@@ -124,7 +127,10 @@ function readDefinition(
   return { kind: 'passive', file: triggers === undefined ? file : { ...file, triggers } };
 }
 
-/** An unmet condition takes precedence over an error in the unit. */
+/**
+ * Evaluates the unit's conditions and assertions. Conditions come first, so an invalid unit whose
+ * condition is not met is skipped instead of failed.
+ */
 function checkStartable(
   unit: Unit,
   definition: Definition | UnitError,
@@ -149,7 +155,8 @@ function findMissingFeature(
 ): string | undefined {
   if (definition.kind !== 'service') return undefined;
   const { service } = definition;
-  // A command that is allowed to fail is run anyway, and reports its own error.
+  // Commands with the "-" prefix may fail, so they do not block the unit. They run and log their
+  // own error.
   const containerCommand = startLines(service).find(
     ({ path, ignoreFailure }) => /\/(docker|rkt)$/.test(path) && !ignoreFailure,
   );
@@ -163,7 +170,7 @@ function findMissingFeature(
   return notifyProblem === undefined ? undefined : `Type=notify cannot work: ${notifyProblem}`;
 }
 
-/** Returns the file and line at which the unit names the program. */
+/** Formats the file and line of the Exec… option that runs `path`, as a suffix for a message. */
 function formatProgramLocation({ assignments }: Unit, path: string): string {
   const assignment = assignments.find(
     ({ key, value }) => key.startsWith('Exec') && /^[@:+!]*(\S+)/.exec(value)?.[1] === path,

@@ -1,5 +1,5 @@
-// The queue of start jobs from all requesters. A job starts once no job that is ordered before it
-// remains. (systemd.unit(5), Before= and After=; systemctl(1), list-jobs)
+// The queue of all pending start jobs. A job starts once every job that is ordered before it has
+// finished. (systemd.unit(5), Before= and After=; systemctl(1), list-jobs)
 import type { JobResult } from '../manager/unit-manager.js';
 import { orderUnits } from './ordering.js';
 import type { Order } from './ordering.js';
@@ -43,7 +43,7 @@ export class Job {
     );
   }
 
-  /** A job that has already started is only flagged, and decides itself how to finish. */
+  /** Cancels the job. If it is already running, this only sets the flag that `run` polls. */
   cancel(): void {
     this.#isCanceled = true;
     if (this.hasStarted) return;
@@ -62,8 +62,8 @@ export class JobQueue {
   }
 
   /**
-   * Queues all requests before starting any. If a unit already has a job, that job is kept and
-   * takes the ordering of the newer request.
+   * Queues all requests before starting any job. If a unit already has a job, that job is reused
+   * with the new request's ordering.
    */
   add(requests: readonly JobRequest[]): ReadonlyMap<string, Job> {
     const jobs = new Map<string, Job>();
@@ -118,7 +118,7 @@ export class JobQueue {
     }
   }
 
-  /** A job that has already started has no predecessors. */
+  /** Computes which jobs wait for which. Jobs that are already running wait for nothing. */
   #ordering(): ReturnType<typeof orderUnits> {
     const hasStarted = (name: string): boolean => this.#jobs.get(name)?.hasStarted === true;
     const orders = [...this.#jobs.values()].map(({ name, order }): [string, Order] => [

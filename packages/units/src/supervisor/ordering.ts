@@ -12,7 +12,10 @@ type Ordering = {
   readonly dropped: readonly string[];
 };
 
-/** Ignores names outside the set. The result does not depend on the map's iteration order. */
+/**
+ * Computes each unit's predecessors. References to units outside `units` are ignored, and the
+ * result does not depend on the map's iteration order.
+ */
 export function orderUnits(units: ReadonlyMap<string, Order>): Ordering {
   const names = [...units.keys()].sort();
   const predecessors = new Map(names.map((name) => [name, new Set<string>()]));
@@ -44,8 +47,8 @@ export function orderUnits(units: ReadonlyMap<string, Order>): Ordering {
 }
 
 /**
- * Expresses the order of `list` as an extra After=, which maps each unit to the one before it.
- * Explicit Before= and After= options take precedence, and move a unit earlier or later.
+ * Returns extra After= dependencies that make the units in `list` start one at a time, in list
+ * order. Explicit Before= and After= options take precedence over that order.
  */
 export function sequenceAsAfter(
   list: readonly string[],

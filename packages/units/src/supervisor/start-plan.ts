@@ -1,5 +1,5 @@
-// Computes the units that a start pulls in, which are the requested ones and everything named by
-// Requires=, BindsTo= and Wants=. (systemd.unit(5))
+// Computes which units a start involves: the requested ones, plus everything that they pull in
+// through Requires=, BindsTo= and Wants=. (systemd.unit(5))
 import { linkedUnits, loadUnit, resolveAlias } from '../files/load.js';
 import type { Unit } from '../files/unit-file.js';
 import type { JobResult } from '../manager/unit-manager.js';
@@ -17,7 +17,10 @@ export type NodeUnitSource = {
 /** The units that start together, each with its relations. */
 type Plan = ReadonlyMap<string, Relations>;
 
-/** Each unit is inspected here and again when its job runs, because files and conditions may change in between. */
+/**
+ * Returns the named units and their transitive dependencies. Each unit is inspected again when its
+ * job runs, because files and conditions may change in between.
+ */
 export function planStart(names: readonly string[], node: NodeUnitSource): Plan {
   const plan = new Map<string, Relations>();
   const missing = new Set<string>();
@@ -30,7 +33,8 @@ export function planStart(names: readonly string[], node: NodeUnitSource): Plan 
     const relations = relationsForPlan(node, name, inspection);
     plan.set(name, relations);
     if (inspection.kind === 'not-found') missing.add(name);
-    // Conditions are checked only when the unit starts, which is after its dependencies have started.
+    // A unit with an unmet condition still pulls in its dependencies, because the condition is
+    // checked again after they have started.
     if (
       !isStartable(inspection) &&
       inspection.kind !== 'placeholder' &&
@@ -46,13 +50,16 @@ export function planStart(names: readonly string[], node: NodeUnitSource): Plan 
   }
   for (const [target, names] of targetMembers)
     plan.set(target, orderTargetAfterMembers(plan, target, names));
-  // Drop missing units that are only wanted, because their absence is not an error.
+  // Drop missing units that nothing requires. A missing Wants= dependency is not an error.
   const needed = new Set([...names, ...[...plan.values()].flatMap(requiredUnits)]);
   for (const name of missing) if (!needed.has(name)) plan.delete(name);
   return plan;
 }
 
-/** A target is reached when its units are up, except those ordered after it. (systemd.target(5)) */
+/**
+ * Orders a target after the units that it pulls in, except those that are explicitly ordered after
+ * the target. (systemd.target(5))
+ */
 function orderTargetAfterMembers(
   plan: Plan,
   target: string,
@@ -87,9 +94,9 @@ export function requiredUnits({ Requires, BindsTo }: Relations): readonly string
 }
 
 /**
- * Returns why a unit that requires `dependency` cannot start, or undefined if it can. `result` is
- * the result of the dependency's job, if that has finished. Without an ordering between the two,
- * only what is known immediately counts.
+ * Checks whether a required `dependency` blocks a unit from starting, and returns the reason if so.
+ * `result` is the outcome of the dependency's job, if it has finished. If the unit is not ordered
+ * after the dependency, usually only problems in its files are detected.
  */
 export function checkRequirement(
   node: NodeUnitSource,
@@ -116,7 +123,7 @@ export function checkRequirement(
   return { kind: 'failed', reason: `it needs ${dependency}, which did not start (${result})` };
 }
 
-/** Whether a condition in a user's unit is unmet. This does not fail the units that require it. */
+/** Whether a user's unit is skipped because of an unmet condition. Units that require it can still start. */
 function hasUnmetCondition(inspection: UnitInspection): boolean {
   return inspection.kind === 'skipped' && inspection.isUnmet === true;
 }

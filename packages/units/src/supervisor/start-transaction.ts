@@ -1,5 +1,5 @@
-// Starts units together with everything that they pull in. Each job waits for its predecessors,
-// inspects its unit again, and then either rejects or runs it. (systemd.unit(5))
+// Starts a set of units and their dependencies. Each unit's job waits for its predecessors,
+// inspects the unit again, and then either starts or rejects it. (systemd.unit(5))
 import { join } from 'node:path';
 import { errorMessage } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
@@ -28,6 +28,7 @@ export type Jobs = ReadonlyMap<string, Job>;
 
 export type NodeOptions = {
   readonly root: string;
+  /** The directory that holds the units' log files. */
   readonly logFolder: string;
   readonly mapping: ProcessMapping;
   readonly clock: Clock;
@@ -54,8 +55,8 @@ export class StartTransaction {
   }
 
   /**
-   * Queues the units and everything that they pull in. Those in `sequential` start one after
-   * another. Returns the jobs, of which units that are already up have none.
+   * Queues start jobs for the units and their dependencies, and returns the jobs. Units that are
+   * already up get none. The units in `sequential` start one at a time.
    */
   queue(names: readonly string[], sequential: readonly string[] = []): Jobs {
     const { node, queue, units } = this.#dependencies;
@@ -100,7 +101,7 @@ export class StartTransaction {
       node.logger.info('stopped unit', { unit: other, conflictsWith: name });
       await stop(other);
     }
-    // A stop of the previous instance may still be in progress.
+    // Wait for the previous run of the unit to finish stopping.
     await units.started.get(name)?.running.stop();
     if (isCanceled()) return 'canceled';
     const { inside } = node.mapping;

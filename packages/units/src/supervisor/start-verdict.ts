@@ -1,5 +1,4 @@
-// Decides whether a unit whose job is due can start, based on its files and the outcome of its
-// dependencies.
+// Decides whether a unit can start, based on its files and on the outcome of its dependencies' jobs.
 import { unitType } from '../files/unit-name.js';
 import type { JobResult } from '../manager/unit-manager.js';
 import type { Relations } from '../options/relations.js';
@@ -24,7 +23,7 @@ export type OtherUnits = {
   readonly isActive: (name: string) => boolean;
 };
 
-/** `inspection` is the result of `inspectNodeUnit` for the unit. */
+/** Decides what to do with a unit whose job is ready to run. `inspection` comes from `inspectNodeUnit`. */
 export function decideStart(
   node: NodeUnitSource,
   name: string,
@@ -48,7 +47,8 @@ export function decideStart(
   const triggers = inspection.kind === 'passive' ? inspection.file.triggers : undefined;
   const unmet = triggers === undefined ? undefined : checkRequirement(node, triggers, undefined);
   if (unmet === undefined) return { kind: 'start', startable: inspection, relations };
-  // Skip the socket, because CoreOS has services that process nodes lack, such as sshd@.service.
+  // A socket whose service is unavailable is skipped instead of failed, because CoreOS has services
+  // that process nodes lack, such as sshd@.service.
   if (unitType(name) === 'socket') return { kind: 'skipped', reason: unmet.reason };
   return toRejection(unmet, 'failed');
 }

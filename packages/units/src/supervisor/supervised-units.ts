@@ -102,7 +102,8 @@ export class SupervisedUnits implements UnitManager {
   states(units?: readonly string[]): Promise<readonly UnitStatus[]> {
     return promiseTry(() => {
       units?.forEach(checkUnitName);
-      // Cloud-configs and links may have requested an invalid name. It is listed like any other.
+      // Validate only the caller's names. The unit table may hold invalid ones from a cloud-config
+      // or a link, and those are listed too.
       return (units ?? this.#units.names()).map((unit) =>
         this.#getStatus(resolveAlias(this.#node.root, unit)),
       );
@@ -129,7 +130,7 @@ export class SupervisedUnits implements UnitManager {
     };
   }
 
-  /** Throws if the unit may be started or stopped only as a dependency. */
+  /** Throws if the unit sets `option`, which allows it to be started or stopped only as a dependency. */
   #checkManualAllowed(option: 'RefuseManualStart' | 'RefuseManualStop', name: string): void {
     const { unit } = getNodeUnitLoadInfo(this.#node, name);
     if (parseBoolean(unit?.get('Unit', option)) !== true) return;
@@ -182,14 +183,14 @@ export class SupervisedUnits implements UnitManager {
   }
 }
 
-/** Uses systemctl's wording. */
+/** Explains why a unit could not be loaded, in systemctl's wording. */
 function describeLoadFailure(unit: string, { loadState, reason }: UnitLoadInfo): string {
   if (loadState === 'not-found') return `Unit ${unit} not found.`;
   if (loadState === 'masked') return `Unit ${unit} is masked.`;
   return `Unit ${unit} has a bad unit file setting: ${reason ?? loadState}`;
 }
 
-/** Turns a synchronous exception into a rejection. */
+/** Runs `operation` and returns its result as a promise, so that a synchronous exception becomes a rejection. */
 function promiseTry<T>(operation: () => T | Promise<T>): Promise<T> {
   return new Promise((resolve) => {
     resolve(operation());

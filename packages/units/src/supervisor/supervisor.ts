@@ -25,11 +25,14 @@ export type SupervisorOptions = NodeOptions & {
   readonly onChange: (unit: string, state: UnitState['state']) => void;
 };
 
-/** How long a boot and its urgent unit wait for slow jobs. */
+/** How long a boot waits for slow jobs before it continues without them. */
 const slowJobTimeoutMs = 10_000;
 
 export class Supervisor {
-  /** The interface for the node's agents and programs, which reports everything that systemd would. */
+  /**
+   * The supervisor as a `UnitManager`, through which the node's agents and programs use it as they
+   * would systemd.
+   */
   readonly manager: UnitManager;
   readonly #options: SupervisorOptions;
   readonly #units: UnitTable;
@@ -52,7 +55,10 @@ export class Supervisor {
     return Promise.resolve();
   }
 
-  /** Creates the links of [Install]. A missing unit is reported in `units()` instead of causing an error. */
+  /**
+   * Creates the links that the unit's [Install] section specifies. A missing unit is reported in
+   * `units()` instead of causing an error.
+   */
   enable(name: string, options: { readonly runtime: boolean }): Promise<void> {
     try {
       const result = enableUnit(this.#options.root, name, options);
@@ -63,7 +69,7 @@ export class Supervisor {
     return Promise.resolve();
   }
 
-  /** Runs a systemctl(1) command, such as a cloud-config may specify. */
+  /** Runs a systemctl(1) command, such as start or reload, and returns the job result. */
   async command(command: string, requestedName: string): Promise<string> {
     const name = this.#resolveAlias(requestedName);
     const isUp = this.#units.isUp(name);
@@ -116,7 +122,7 @@ export class Supervisor {
     this.#units.started.get(name)?.running.resetFailed();
   }
 
-  /** Also restarts the units that were stopped with this one. */
+  /** Restarts a unit, along with the dependent units that stopping it takes down. */
   async restart(name: string): Promise<JobResult> {
     const stopped = new Set<string>();
     await this.#stopWithDependents(name, stopped);
@@ -127,7 +133,7 @@ export class Supervisor {
   }
 
   /**
-   * Stops all services in reverse order, leaving nothing running. Returns the units that did not
+   * Stops all units in reverse start order, leaving nothing running. Returns the units that did not
    * stop in time and were killed.
    */
   stopAll(): Promise<readonly string[]> {
@@ -157,9 +163,9 @@ export class Supervisor {
   }
 
   /**
-   * Boots the node. Starts the units that the targets want and that `options` adds, and the units
-   * of the cloud-config's `commands` one after another. A slow job keeps running, but delays
-   * neither the boot nor an urgent unit that follows it in the list.
+   * Boots the node. Starts the units that the boot targets and `options` want. The units in the
+   * cloud-config's `commands` start one at a time. If a job is slow, it continues in the
+   * background, and the boot and `options.urgent` proceed without it.
    */
   async boot(commands: readonly UnitCommand[] = [], options: BootOptions = {}): Promise<void> {
     this.#units.activity.reset();
@@ -182,7 +188,7 @@ export class Supervisor {
     }
   }
 
-  /** Forgets units of the previous boot whose files were under /run and are now gone. */
+  /** Forgets the units from the previous boot whose files no longer exist, such as those under /run. */
   #forgetRemovedUnits(): void {
     for (const name of [...this.#units.started.keys()]) {
       const isRemoved = findUnitFiles(this.#options.root, name).length === 0;
@@ -250,7 +256,7 @@ export class Supervisor {
     return transaction.queue(names, sequential);
   }
 
-  /** Returns false if some jobs are still running after `slowJobTimeoutMs`. */
+  /** Waits up to `slowJobTimeoutMs` for the jobs, and returns whether all of them finished. */
   async #waitBriefly(jobs: Jobs): Promise<boolean> {
     let timer: Timer | undefined;
     const timeout = new Promise<false>((resolve) => {
@@ -288,7 +294,10 @@ export class Supervisor {
     );
   }
 
-  /** `visited` collects the names of all stopped units, so that units in a dependency cycle stop only once. */
+  /**
+   * Stops a unit's dependents, and then the unit. `visited` collects the stopped units, which also
+   * breaks dependency cycles.
+   */
   async #stopWithDependents(name: string, visited: Set<string>): Promise<void> {
     visited.add(name);
     for (const other of this.#units.stoppedWith(name)) {
@@ -298,7 +307,7 @@ export class Supervisor {
     await this.#units.started.get(name)?.running.stop();
   }
 
-  /** Also reloads the units to which the reload propagates. Their results are ignored. */
+  /** Reloads a unit, and then the units that the reload propagates to. Only the first unit's result is returned. */
   async #reload(name: string): Promise<JobResult> {
     const others = this.#units.reloadedWith(name);
     const result = (await this.#units.started.get(name)?.running.reload()) ?? 'failed';

@@ -1,5 +1,5 @@
-// The supervisor's record of a node's units, covering those that were started and the reasons why
-// others were not.
+// The supervisor's table of a node's units. It holds the units that were started, and the reasons
+// why others were rejected.
 import type { Clock } from '@corral/kit';
 import type { Activity } from '../kinds/passive-unit.js';
 import type { RunningUnit } from '../kinds/running-unit.js';
@@ -53,7 +53,10 @@ export class UnitTable {
     return this.#propagatedTo(name, ['ReloadPropagatedFrom'], 'PropagatesReloadTo');
   }
 
-  /** Returns the running units that list `name` in `options`, or that `name` lists in `forwardOption`. */
+  /**
+   * Returns the running units that an action on `name` propagates to. Either side can declare the
+   * link: the other unit in one of `options`, or `name` in `forwardOption`.
+   */
   #propagatedTo(
     name: string,
     options: readonly Relation[],
@@ -83,8 +86,8 @@ export class UnitTable {
   }
 
   /**
-   * Records a new inspection of the unit's files, which clears any rejection. `warnings` lists the
-   * ignored settings.
+   * Records that the unit's files were reread. This clears any earlier rejection, and replaces the
+   * warnings about ignored settings.
    */
   recordInspection(name: string, warnings: readonly string[]): void {
     this.#rejections.delete(name);
@@ -100,7 +103,7 @@ export class UnitTable {
     return [...new Set([...this.started.keys(), ...this.#rejections.keys()])].sort();
   }
 
-  /** Call this once the unit is down and its files are gone. */
+  /** Removes all records of a unit. Call this once it has stopped and its files are gone. */
   forget(name: string): void {
     this.started.delete(name);
     this.#rejections.delete(name);
@@ -132,7 +135,7 @@ export class UnitTable {
     else this.#startLimits.delete(name);
   }
 
-  /** `waiting` maps each queued unit to the units that it waits for. */
+  /** Returns the state of every unit. `waiting` maps each queued unit to the units that it waits for. */
   states(waiting: ReadonlyMap<string, readonly string[]>): readonly UnitState[] {
     const states = new Map<string, UnitState>();
     for (const [name, { running }] of this.started) {
@@ -173,7 +176,7 @@ class UnitActivity {
     return this.#bootedAt;
   }
 
-  /** Called when the node boots. */
+  /** Clears the history and records the boot time. Called when the node boots. */
   reset(): void {
     this.#bootedAt = this.#clock.now();
     this.#units.clear();

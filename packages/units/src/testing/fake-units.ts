@@ -10,7 +10,7 @@ export class FakeUnits implements UnitManager {
   readonly calls: string[] = [];
   /** The contents of the unit files, by unit name. */
   readonly files = new Map<string, string>();
-  /** The contents as of the last `daemonReload`. */
+  /** The contents of the unit files as of the last `daemonReload`. */
   readonly #loadedTexts = new Map<string, string>();
   readonly #units = new Map<string, UnitStatus>();
   readonly #listeners = new Set<(unit: UnitStatus) => void>();

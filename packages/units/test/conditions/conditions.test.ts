@@ -1,4 +1,4 @@
-// Conditions on the node's properties, such as those that keep a unit from running twice.
+// Condition… options that test properties of the node, such as whether this is its first boot.
 import { symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';

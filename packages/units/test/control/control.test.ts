@@ -11,7 +11,10 @@ import { serveControl } from '../../src/control/serve-control.js';
 import type { UnitManager } from '../../src/manager/unit-manager.js';
 import { createTestNode, waitUntil } from '../test-node.js';
 
-/** The socket's path exceeds the length limit for Unix sockets, as it can in a long home directory. */
+/**
+ * Serves a test node's control socket. The path deliberately exceeds the length limit for Unix
+ * sockets, as it can under a long home directory.
+ */
 async function serveTestNode(units?: UnitManager) {
   const node = createTestNode();
   const socket = join(node.path, 'long'.repeat(30), 'units', 'socket');

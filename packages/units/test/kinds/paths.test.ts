@@ -6,8 +6,8 @@ import { fakeNode } from '../test-node.js';
 import type { TestNode } from '../test-node.js';
 
 /**
- * Creates a node with an active a.path that has these lines, and an a.service that runs until the
- * test makes it exit.
+ * Creates a node and starts an a.path whose [Path] section has `lines`. It triggers a.service,
+ * which runs until the test makes it exit.
  */
 async function startPathUnit(lines: string, prepare: (node: TestNode) => void = () => undefined) {
   const node = fakeNode();

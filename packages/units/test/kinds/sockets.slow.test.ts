@@ -22,7 +22,7 @@ for (let fd = 3; fd < 3 + Number(LISTEN_FDS); fd += 1) {
   } else require('node:net').createServer((socket) => socket.end(info)).listen({ fd });
 }`;
 
-/** Creates a node with an a.socket that has these lines, and an a.service that runs `program`. */
+/** Creates a node with an a.socket whose [Socket] section has `lines`, and an a.service that runs `program`. */
 function nodeWithSocketUnit(
   lines: string,
   service = `ExecStart=${process.execPath} /%p.js`,

@@ -6,8 +6,8 @@ import { runSystemctl } from '../../src/programs/systemctl/run.js';
 import { fakeNode } from '../test-node.js';
 
 /**
- * Creates a node with an a.timer that has these lines, and an a.service whose program by default
- * exits immediately.
+ * Creates a node with an a.timer whose [Timer] section has `lines`. By default, the a.service that
+ * it triggers exits immediately.
  */
 function nodeWithTimer(lines: string, service = 'Type=oneshot') {
   const node = fakeNode();

@@ -1,5 +1,5 @@
-// The systemctl(1) unit manager, against output recorded from systemd 252. The container tests use
-// a real systemd.
+// Tests `systemctlUnitManager` against output recorded from systemd 252. The container tests use a
+// real systemd.
 import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -33,7 +33,10 @@ ActiveExitTimestamp=
 InactiveEnterTimestamp=
 `;
 
-/** `results` is keyed by command line prefix. All other commands succeed. */
+/**
+ * Creates a unit manager with a fake systemctl. `results` maps command line prefixes to canned
+ * results, and all other commands succeed.
+ */
 function fakeSystemctl(results: Readonly<Record<string, ProgramResult>>) {
   const commands: string[] = [];
   const units = systemctlUnitManager((program, args) => {

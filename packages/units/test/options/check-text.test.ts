@@ -1,5 +1,5 @@
-// The problems that systemd would have with a unit's text, with line numbers. The cloudinit
-// package's corpus has more cases.
+// Tests that `checkUnitText` reports what systemd would ignore or reject, on the right line. The
+// cloudinit package's test corpus has more cases.
 import { describe, expect, it } from 'vitest';
 import { checkUnitText } from '../../src/options/check-text.js';
 

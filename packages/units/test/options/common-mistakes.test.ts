@@ -1,4 +1,5 @@
-// Common mistakes in units. Whatever systemd ignores with a warning must cause only a warning here too.
+// Common mistakes in unit files. A mistake that systemd only warns about must not fail the unit
+// here either.
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';

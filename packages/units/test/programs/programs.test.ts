@@ -16,7 +16,7 @@ import type { TestNode } from '../test-node.js';
 
 type RunResult = { readonly code: number; readonly out: string; readonly err: string };
 
-/** Adds helpers that run the node's programs against its control interface and `clock`. */
+/** Adds helpers to `node` that run systemctl and journalctl in-process. */
 function withPrograms<T extends TestNode>(node: T, clock: Clock) {
   const createContext = (output: { out: string; err: string }): ProgramContext => ({
     control: node.control,
@@ -50,7 +50,7 @@ describe('systemctl on a node', () => {
     'satisfies the systemctl unit manager: $name',
     async ({ check }) => {
       await using node = withPrograms(createTestNode(), systemClock);
-      // That manager writes and removes unit files itself, with sh and rm.
+      // `systemctlUnitManager` also runs sh and rm to write and remove unit files, so emulate those.
       const run: ProgramRunner = async (program, args, { input = '' } = {}) => {
         const hostPath = join(node.path, args.at(-1) ?? '');
         if (program === 'rm') rmSync(hostPath, { force: true });

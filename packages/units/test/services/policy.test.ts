@@ -16,7 +16,8 @@ function parseService(text: string): Service {
 }
 
 describe('Restart=', () => {
-  // The table of systemd.service(5): exit 0, exit 3, SIGTERM, SIGKILL, SIGSEGV.
+  // The Restart= table of systemd.service(5), where "+" means a restart. The columns are exit 0,
+  // exit 3, SIGTERM, SIGKILL and SIGSEGV.
   it.each([
     ['no', '-----'],
     ['always', '+++++'],

@@ -51,7 +51,7 @@ describe('Type=forking', () => {
       'Type=forking\nPIDFile=/run/a.pid\nTimeoutStartSec=3\nExecStart=/a',
     );
     node.processes.forkOnStart('/a', '/one');
-    // A process outside the service must not be accepted.
+    // The test's own PID does not belong to the service, so it must be rejected.
     node.writeFile('run/a.pid', `${process.pid}\n`);
 
     const start = node.supervisor.start('a.service');

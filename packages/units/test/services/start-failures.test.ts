@@ -1,4 +1,4 @@
-// Failures that end a start before the program runs, and how Restart= treats them.
+// Failures that occur before a service's program runs, and how Restart= treats them.
 // (systemd.service(5), Restart=)
 import { describe, expect, it } from 'vitest';
 import { createTestNode, serviceNode, flushPromises } from '../test-node.js';
@@ -20,6 +20,8 @@ it('restarts a service until its EnvironmentFile= exists', async () => {
 });
 
 describe('failures before the program runs', () => {
+  // Each mark is "+" if the service restarts, for Restart=always, on-failure, on-abnormal, on-abort
+  // and no.
   it.each([
     ['ExecStart=/a\nEnvironmentFile=/none', 'resources', '+++--'],
     ['ExecStart=/a\nWorkingDirectory=/none', 'exit-code', '++---'],

@@ -7,8 +7,8 @@ import { fakeNode } from '../test-node.js';
 import type { FakeNode } from '../test-node.js';
 
 /**
- * Creates a node with a oneshot for each name, with the given [Unit] lines, and an etcd2.service
- * that signals readiness.
+ * Creates a node with one oneshot service per entry, whose value holds its [Unit] lines. Also adds
+ * an etcd2.service of Type=notify.
  */
 function nodeWithOneshots(units: Readonly<Record<string, string>>): FakeNode {
   const node = fakeNode();

@@ -1,5 +1,5 @@
-// Realistic fleet unit files, with a fake program in place of the image runner. Each must run
-// unmodified, or be rejected with a line number and a reason.
+// Realistic fleet unit files, with a fake program in place of the container engine. Each one must
+// either run unmodified, or be rejected with a line number and a reason.
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
@@ -22,7 +22,7 @@ it('runs a containerized web server with its sidekick, and stops them together',
   const start = node.processes.start.bind(node.processes);
   node.processes.start = (request) => {
     const started = start(request);
-    // Every command of the fake exits immediately, except the one that runs the image.
+    // The fake container commands exit immediately, except for `run`.
     if (shortLivedCommands.includes(request.words.join(' ')))
       node.processes.exitLatest({ code: 0 });
     return started;

@@ -3,7 +3,7 @@
 type LegacyDocument = { execCommand(command: 'copy'): boolean };
 const legacyDocument: LegacyDocument = document;
 
-/** Resolves to false if the browser denies the copy. */
+/** Copies the text to the clipboard. Resolves to false if the browser denies that. */
 export async function copyText(text: string): Promise<boolean> {
   if (window.isSecureContext) {
     return navigator.clipboard.writeText(text).then(
@@ -11,7 +11,8 @@ export async function copyText(text: string): Promise<boolean> {
       () => false,
     );
   }
-  // The Clipboard API is unavailable on a remote page without TLS, so copy a selection instead.
+  // The Clipboard API is unavailable on a remote page without TLS. Select the text in a temporary
+  // textarea and copy the selection instead.
   const textArea = document.createElement('textarea');
   const previousFocus = document.activeElement;
   textArea.value = text;

@@ -14,14 +14,14 @@ export type TextLocation = {
   readonly endColumn?: number;
 };
 
-/** `execCommand` is deprecated, but it is the only way to edit the text that the browser can undo. */
+/** `execCommand` is deprecated, but it is the only way to make an edit that the browser can undo. */
 type LegacyDocument = {
   execCommand(command: 'insertText' | 'delete', ui: false, text?: string): boolean;
 };
 const legacyDocument: LegacyDocument = document;
 /**
- * Chromium inserts text line by line, and each line takes longer than the previous one. A thousand
- * lines take seconds.
+ * The largest insertion, in lines, that is made with `execCommand`. Chromium gets slower with each
+ * inserted line, so a thousand lines take seconds.
  */
 const insertedLinesMax = 100;
 

@@ -1,7 +1,7 @@
 // Reads files that the user drops on the page or picks in the file dialog.
 import { textBytesMax, tooLargeMessage } from '../limits.js';
 
-/** Rejects with a message for the user. */
+/** Reads a UTF-8 or UTF-16 file as text. On failure, rejects with an error whose message is meant for the user. */
 export async function readTextFile(file: File): Promise<string> {
   if (file.size > textBytesMax) throw new Error(`${file.name}: ${tooLargeMessage}`);
   let bytes: ArrayBuffer;
@@ -29,7 +29,7 @@ function detectEncoding([first, second]: Uint8Array): 'utf-8' | 'utf-16le' | 'ut
   return first === 0xfe && second === 0xff ? 'utf-16be' : 'utf-8';
 }
 
-/** Handles only dropped files. Dragged text is left to the textarea. */
+/** Calls `onFile` when a file is dropped anywhere on the page. Dragged text is left to the textarea. */
 export function handleDroppedFiles(onFile: (file: File) => void): void {
   const { body } = document;
   const hasFiles = (event: DragEvent): boolean =>

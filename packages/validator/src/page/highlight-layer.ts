@@ -17,7 +17,10 @@ export class HighlightLayer {
     this.setText('');
   }
 
-  /** Marks move with their lines. The marks on changed lines are dropped. */
+  /**
+   * Updates the text, redrawing only the changed lines. Those lose their marks, while other marks
+   * move with their lines.
+   */
   setText(text: string): void {
     const [oldLines, lines] = [this.#lines, text.split('\n')];
     const commonMax = Math.min(oldLines.length, lines.length);

@@ -4,7 +4,7 @@ const indentUnit = '  ';
 
 /** Returns the indentation for a new line inserted after `line`. */
 export function indentAfter(line: string): string {
-  // If a list item starts with a key, its other keys align with that key, after the hyphen.
+  // After a list item such as "- name: a", align the new line with the key rather than the hyphen.
   const [prefix = ''] = /^ *(?:- +(?=[\w.-]+:(?:\s|$)))*/.exec(line) ?? [];
   const opensBlock = /:(?: *[|>][-+]?)?$/.test(line);
   return ' '.repeat(prefix.length) + (opensBlock ? indentUnit : '');

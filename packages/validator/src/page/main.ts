@@ -9,7 +9,7 @@ import { readTextFile, handleDroppedFiles } from './files.js';
 import { renderFindingItem, renderStepItem } from './lists.js';
 import { formatCounts, selectListed, selectMarked, formatReport, worstSeverity } from './report.js';
 
-/** Long enough for the user to finish a word before it is checked. */
+/** The delay between the last keystroke and the check, long enough for the user to finish a word. */
 const debounceMs = 200;
 const defaultName = 'cloud-config';
 
@@ -20,7 +20,7 @@ let requestController = new AbortController();
 let findings: readonly ResponseFinding[] = [];
 let fileName = defaultName;
 const editor = new Editor(byId('text', HTMLTextAreaElement), byId('drawn', HTMLElement), () => {
-  // The positions in a pending response would be stale after this edit.
+  // Cancel the check in flight, because this edit makes the positions of its findings stale.
   requestController.abort();
   clearTimeout(debounceTimer);
   debounceTimer = setTimeout(() => void check(), debounceMs);
@@ -50,7 +50,8 @@ byId('copy', HTMLButtonElement).addEventListener('click', () => {
     byId('copied', HTMLElement).textContent = isCopied ? 'Copied' : 'The browser blocked copying';
   });
 });
-// The browser may restore the text when the user navigates back to the page.
+// Check once at startup, because the browser may restore the text when the user navigates back to
+// the page.
 void check();
 
 async function loadFile(file: File): Promise<void> {
@@ -97,7 +98,7 @@ function clearResults(): void {
   for (const id of ['start', 'found', 'planned']) byId(id, HTMLElement).hidden = true;
 }
 
-/** `response` is undefined if the editor is empty. */
+/** Shows the findings and the plan. `response` is undefined if the editor is empty. */
 function showResults(response: CheckResponse | undefined): void {
   findings = response?.files.flatMap((file) => file.findings) ?? [];
   const plan = response?.plan ?? [];
@@ -128,7 +129,10 @@ function showError(error: unknown): void {
   setVerdict(error instanceof Error ? error.message : String(error), 'error');
 }
 
-/** The verdict is a live region, so screen readers announce each change. */
+/**
+ * Updates the status line. It is an ARIA live region that screen readers announce, so unchanged
+ * text is not rewritten.
+ */
 function setVerdict(text: string, severity: string): void {
   verdict.dataset['severity'] = severity;
   if (verdict.textContent !== text) verdict.textContent = text;

@@ -5,7 +5,10 @@ const severities = ['error', 'warning', 'info'] as const;
 const plurals = { error: 'errors', warning: 'warnings', info: 'notes' } as const;
 const singulars = { error: 'error', warning: 'warning', info: 'note' } as const;
 
-/** More findings than this are not mere typos, and a longer list would not help. */
+/**
+ * At most this many findings are listed. A file with more has a bigger problem than typos, and a
+ * longer list would not help.
+ */
 const listedMax = 200;
 /** At most this many identical findings are listed. */
 const identicalListedMax = 20;
@@ -22,7 +25,10 @@ export function selectListed(findings: readonly ResponseFinding[]): readonly Res
   return listed.slice(0, listedMax);
 }
 
-/** Selects the findings to mark in the editor: the first `listedMax`, even if identical, and all listed ones. */
+/**
+ * Selects the findings to underline in the editor: all that are listed, plus the first
+ * `listedFindingsMax` even if they are identical.
+ */
 export function selectMarked(findings: readonly ResponseFinding[]): readonly ResponseFinding[] {
   return [...new Set([...findings.slice(0, listedMax), ...selectListed(findings)])];
 }

@@ -2,7 +2,10 @@
 import type { CheckResponse } from '../check-response.js';
 import { textBytesMax, tooLargeMessage } from '../limits.js';
 
-/** Rejects with a message for the user, or with the signal's reason if it is aborted. */
+/**
+ * Sends the text to the server and returns its findings and plan. Rejects with an error meant for
+ * the user, or with the signal's reason if it is aborted.
+ */
 export async function requestCheck(text: string, signal: AbortSignal): Promise<CheckResponse> {
   if (new Blob([text]).size > textBytesMax) throw new Error(tooLargeMessage);
   let response: Response;

@@ -1,5 +1,6 @@
-// Splits a line of a cloud-config into segments with the same style, from YAML syntax highlighting
-// and the marks of findings. The highlighting is heuristic, and says nothing about validity.
+// Splits a line of a cloud-config into segments that each have one style. Styles come from YAML
+// syntax highlighting and from the underlines of findings. The highlighting is heuristic, and says
+// nothing about validity.
 import type { ResponseFinding, Severity } from '../check-response.js';
 
 /** A styled range of a line, in 0-based UTF-16 code units. `name` is its CSS class. */
@@ -7,7 +8,10 @@ export type StyledRange = { readonly from: number; readonly to: number; readonly
 export type Mark = StyledRange & { readonly name: Severity };
 export type Segment = { readonly text: string; readonly classNames: readonly string[] };
 
-/** The prefix is a capture group, because a lookbehind at every character is slow on long lines. */
+/**
+ * Matches a YAML key after any indentation and list hyphens. That prefix is captured rather than
+ * matched by a lookbehind, which would be slow on long lines.
+ */
 const keyPattern = /^(\s*(?:- +)*)([\w.-]+:)(?=\s|$)/;
 const highlightRules: readonly (readonly [name: string, pattern: RegExp])[] = [
   ['section', /^\s*\[[\w -]+\]\s*$/g],

@@ -1,5 +1,5 @@
-// Produces advice that the original does not give, about settings that are valid but probably not
-// what the author meant. Like the validator, it has no side effects.
+// Produces advice: warnings about settings that are valid but probably not what the author meant.
+// The original coreos-cloudinit does not report them. This module has no side effects.
 import type { Discovery } from '../../config/discovery.js';
 import { etcd2Section } from '../../config/etcd-settings.js';
 import type { CloudConfig } from '../../config/cloud-config.js';
@@ -83,7 +83,7 @@ function adviseOnOldEtcd(coreos: TreeNode | undefined, config: CloudConfig): Adv
   ];
 }
 
-/** On CoreOS, a section never starts its service. A Corral node starts etcd2 anyway. */
+/** Warns if etcd2 is configured but no unit starts it. A Corral node starts etcd2 anyway, but CoreOS does not. */
 function adviseOnStart(coreos: TreeNode | undefined, config: CloudConfig): Advice[] {
   const section = getEntry(coreos, config.isForOldEtcd ? 'etcd' : 'etcd2');
   const isStarted = config.units.some(
@@ -96,7 +96,11 @@ function adviseOnStart(coreos: TreeNode | undefined, config: CloudConfig): Advic
   return [{ rule: 'not-started', position: section.keyPosition, message, hint }];
 }
 
-/** Stays silent if the unit name appears anywhere in the text, because another unit or a script may start it. */
+/**
+ * Warns if a config section has settings for `unit` but nothing starts that unit. Any mention of
+ * the unit's name in the text suppresses the warning, because another unit or a script may start
+ * it.
+ */
 function adviseOnSection(section: MapEntry | undefined, unit: string, text: string): Advice[] {
   const isEmpty = section?.value.kind !== 'map' || section.value.entries.length === 0;
   if (section === undefined || isEmpty || text.includes(unit)) return [];
@@ -105,7 +109,7 @@ function adviseOnSection(section: MapEntry | undefined, unit: string, text: stri
   return [{ rule: 'not-started', position: section.keyPosition, message, hint }];
 }
 
-/** fleet expects comma-separated KEY=VALUE pairs and ignores anything else. */
+/** Reports malformed fleet metadata. fleet expects comma-separated KEY=VALUE pairs and ignores anything else. */
 function adviseOnMetadata(fleet: TreeNode | undefined, source: Source): Advice[] {
   if (fleet === undefined) return [];
   return splitCommaList(fleet, 'metadata').flatMap(({ node, text }): Advice[] => {

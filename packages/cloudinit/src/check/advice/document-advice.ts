@@ -15,7 +15,7 @@ export function adviseOnDocument(root: TreeNode, source: Source): Advice[] {
   ];
 }
 
-/** Only the first YAML document is read. */
+/** Reports a second YAML document, because only the first one is read. */
 function adviseOnSecondDocument({ lines }: Source): Advice[] {
   const hasContent = (line: string): boolean => !/^\s*(#|$)/.test(line);
   const start = lines.findIndex((line) => hasContent(line) && !/^---/.test(line));

@@ -87,7 +87,8 @@ function adviseOnBootstrap(settings: Etcd2Settings): Advice[] {
     source.text.includes('ETCD_ADVERTISE_CLIENT')
   )
     return advice;
-  // With discovery, a machine may become a proxy, which advertises no URL.
+  // With discovery, etcd2 still starts without advertise-client-urls, because the machine may
+  // become a proxy, which needs none.
   const effect = bootstrapKeys.includes('discovery')
     ? 'advertises http://localhost:2379 to other machines'
     : 'does not start';
@@ -207,7 +208,7 @@ function adviseOnMembers({ section, source, members, isProxy }: Etcd2Settings): 
   return [createAdvice('even-members', first.url.position, message, hint)];
 }
 
-/** A proxy that listens on a member's address would forward requests to itself. */
+/** Reports a proxy that listens on a member's address, since it would forward requests to itself. */
 function adviseOnProxy({ members, listenClient }: Etcd2Settings): Advice[] {
   for (const { name, url } of members) {
     const listener = listenClient.find(
@@ -258,13 +259,13 @@ function adviseOnName(settings: Etcd2Settings): Advice[] {
   ];
 }
 
-/** A host that contains a variable may match any address. */
+/** Whether the two URLs may be equal. A host that contains a variable may match any address. */
 function mayBeSame(a: EtcdUrl, b: EtcdUrl): boolean {
   const hasVariableHost = [a, b].some(({ host }) => /[$<{%]/.test(host)) && a.host !== b.host;
   return a.scheme === b.scheme && a.port === b.port && (hasVariableHost || a.host === b.host);
 }
 
-/** An advertised URL must be reachable from other machines. That does not matter in a single-member cluster. */
+/** Reports an advertised URL that other machines cannot reach. A single-member cluster is exempt. */
 function adviseOnAdvertisedUrls({
   members,
   advertiseClient,

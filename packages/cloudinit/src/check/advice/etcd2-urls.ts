@@ -15,7 +15,7 @@ export type Member = { readonly name: string; readonly url: EtcdUrl };
 
 const urlPattern = /^(https?):\/\/(\[[^\]]*\]|[^/:]*)(?::(\d+))?\/?$/i;
 
-/** Skips entries that are not URLs. */
+/** Parses the comma-separated URLs under `key`, skipping entries that are not URLs. */
 export function parseUrls(section: TreeNode, key: string, source: Source): readonly EtcdUrl[] {
   return splitCommaList(section, key).flatMap(({ node, text }) =>
     parseUrl(text, node, source, text),
@@ -45,7 +45,10 @@ export function splitCommaList(section: TreeNode, key: string): readonly ListEnt
   return entries.filter(({ text }) => text !== '').slice(0, listEntriesMax);
 }
 
-/** Real clusters have few members, and each entry costs a search of its source line. */
+/**
+ * Only this many entries of a list are checked. Real clusters have far fewer members, and locating
+ * each entry in its source line is slow.
+ */
 const listEntriesMax = 100;
 
 function parseUrl(
@@ -61,7 +64,7 @@ function parseUrl(
   ];
 }
 
-/** A wildcard host makes the node listen on all of its addresses. */
+/** Whether the URL's host means "listen on all addresses". */
 export function isWildcardHost({ host }: EtcdUrl): boolean {
   return host === '0.0.0.0' || host === '[::]';
 }

@@ -75,8 +75,8 @@ const standardGroups =
   'systemd-network systemd-resolve systemd-timesync etcd fleet rkt rkt-admin';
 
 /**
- * A user with an unknown group is not created. Each user adds a group of the same name, which later
- * users may join.
+ * Reports unknown groups, which prevent a user from being created. Creating a user also creates a
+ * group of the same name, which later users may join.
  */
 function adviseOnGroups(users: readonly TreeNode[]): Advice[] {
   const knownGroups = new Set(standardGroups.split(' '));
@@ -99,8 +99,8 @@ function adviseOnGroups(users: readonly TreeNode[]): Advice[] {
 }
 
 /**
- * Checks ssh_authorized_keys at any depth, even where it is misplaced, because an invalid key stays
- * invalid once it is moved.
+ * Checks every ssh_authorized_keys list, at any depth. Misplaced lists are checked too, because
+ * their SSH keys would still be invalid after the list is moved.
  */
 function adviseOnNestedSshKeys(node: TreeNode): Advice[] {
   if (node.kind === 'list') return node.items.flatMap(adviseOnNestedSshKeys);

@@ -27,7 +27,10 @@ export function findSshKeyProblem(key: string): string | undefined {
   return undefined;
 }
 
-/** The key data is a sequence of length-prefixed fields. (RFC 4253, 6.6) */
+/**
+ * Returns the offset at which the field that begins at `start` ends. SSH key data is a sequence of
+ * length-prefixed fields. (RFC 4253, 6.6)
+ */
 function findFieldEnd(bytes: Buffer, start: number): number {
   return bytes.length < start + 4 ? Infinity : start + 4 + bytes.readUInt32BE(start);
 }

@@ -85,7 +85,10 @@ function adviseOnDropIn(unit: string, dropIn: TreeNode): Advice[] {
   return [{ rule: 'drop-in', position, message, hint: `write ${name.replace(/\.\w+$/, '')}.conf` }];
 }
 
-/** It is valid for one entry to give a unit's content and another to give its command. */
+/**
+ * Reports a unit that is listed twice. It is fine for one entry to give the content and another to
+ * give the command.
+ */
 function adviseOnDuplicateUnit(unit: TreeNode, previous: TreeNode): Advice[] {
   const name = getText(unit, 'name');
   const [content, previousContent] = [getText(unit, 'content'), getText(previous, 'content')];
@@ -116,7 +119,10 @@ function adviseOnDuplicateUnit(unit: TreeNode, previous: TreeNode): Advice[] {
   ];
 }
 
-/** `isReferenced` tells whether something else in the file may start the unit. */
+/**
+ * Reports a unit that will not start as its author expects. `isReferenced` tells whether something
+ * else in the file may start it.
+ */
 function adviseOnStart(
   unit: TreeNode,
   name: string,

@@ -46,7 +46,10 @@ function collectFromUnits(root: TreeNode): readonly UnitText[] {
   });
 }
 
-/** Collects the drop-ins in systemd's directories, and the unit files at any path, which may be meant for fleet. */
+/**
+ * Collects unit texts from write_files: drop-ins in systemd's directories, and unit files. A unit
+ * file may be at any path, because it may be meant for fleet.
+ */
 function collectFromFiles(root: TreeNode): readonly UnitText[] {
   return getMapItems(root, 'write_files').flatMap((file) => {
     const content = getValue(file, 'content');
@@ -74,7 +77,7 @@ function adviseOnText({ name, node, text, isComplete }: UnitText, source: Source
     const message = '">" folds the lines of this unit into one line';
     return [{ rule: 'unit-line', position: node.position, message, hint: 'use "|" instead' }];
   }
-  // Check the whole text first, because almost no unit contains a placeholder.
+  // Search the whole text before splitting it into lines, because placeholders are rare.
   const lines = findUnitPlaceholder(text) === undefined ? [] : text.split('\n');
   const placeholderAdvice = lines.flatMap((line, i): Advice[] => {
     const placeholder = findUnitPlaceholder(line);
@@ -105,13 +108,13 @@ function adviseOnText({ name, node, text, isComplete }: UnitText, source: Source
   ];
 }
 
-/** Units that ship with CoreOS, which a user's timer may also start. */
+/** Units that ship with CoreOS. A timer may start one of them even though the config does not define it. */
 const builtinUnitPattern =
   /^(systemd-|docker|etcd|fleet|flannel|locksmith|update-engine|sshd|logrotate|fstrim)/;
 
 /**
- * systemd rejects a timer whose unit is missing. A timer starts the service of the same name,
- * unless Unit= names another.
+ * Reports a timer whose target unit is missing, which systemd rejects. The target is the service of
+ * the same name, unless Unit= names another.
  */
 function adviseOnTimers(root: TreeNode, texts: readonly UnitText[]): readonly Advice[] {
   const unitNames = getMapItems(getValue(root, 'coreos'), 'units').map((unit) =>

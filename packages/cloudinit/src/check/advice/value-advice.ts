@@ -95,7 +95,10 @@ function checkUnknownVariable({ text }: ScalarNode): ValueAdvice | undefined {
   };
 }
 
-/** YAML serializers write 0644 as 420, which is then read as 0420. */
+/**
+ * Reports a file mode that was written in decimal. For example, YAML serializers write 0644 as 420,
+ * which is then read as 0420.
+ */
 function checkDecimalMode({ text }: ScalarNode): ValueAdvice | undefined {
   const intendedMode = decimalToOctalMode(text);
   // A number that contains 8 or 9 is not a valid mode, and the validator reports it.
@@ -108,8 +111,8 @@ function checkDecimalMode({ text }: ScalarNode): ValueAdvice | undefined {
 }
 
 /**
- * Converts a decimal number to the octal mode that it stands for. Returns undefined unless that is
- * a common mode.
+ * Converts a decimal number to an octal file mode, such as 420 to 644. Returns undefined unless the
+ * result is a commonly used mode.
  */
 export function decimalToOctalMode(text: string): string | undefined {
   const mode = /^\d{3}$/.test(text) ? Number(text).toString(8) : '';

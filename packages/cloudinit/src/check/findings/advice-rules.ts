@@ -1,4 +1,4 @@
-// Advice rules: the checks that the original validator does not have.
+// The rules behind Corral's advice. The original coreos-cloudinit validator does not have these checks.
 import type { Rule } from './rule.js';
 
 export const adviceRules = {

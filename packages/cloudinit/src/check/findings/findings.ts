@@ -1,5 +1,5 @@
-// Findings about user-data, each with its source position, and their human-readable rendering as an
-// annotated source excerpt.
+// The type of a finding (a problem at a position in the user-data), and functions that print
+// findings with an annotated source excerpt.
 import { escapeControls } from '@corral/kit';
 import { splitLinesCached } from '../../read/text-lines.js';
 import type { Severity } from './rule.js';
@@ -12,12 +12,15 @@ export type Finding = {
   /** 1-based. 0 refers to the whole document. */
   readonly line: number;
   readonly column: number;
-  /** The column after the last character of the finding. Absent if the extent has not been determined. */
+  /** The column after the last character of the offending text. Absent if only its start is known. */
   readonly endColumn?: number;
-  /** The line number in the original coreos-cloudinit's report, which comes from a text search or is 0-based. */
+  /**
+   * The line number that the original coreos-cloudinit reports. It may differ from `line`, because
+   * the original either searches the text for it or counts from 0.
+   */
   readonly referenceLine: number;
   readonly message: string;
-  /** The original coreos-cloudinit's wording, if `message` improves on it. */
+  /** The message that the original coreos-cloudinit reports, if it differs from `message`. */
   readonly referenceMessage?: string;
   /** A suggested fix. Any lines after the first are text to paste. */
   readonly hint: string | undefined;
@@ -34,8 +37,8 @@ const identicalFindingsShownMax = 20;
 export type FindingGroup = { readonly finding: Finding; readonly others: readonly number[] };
 
 /**
- * If more than `identicalFindingsShownMax` findings have the same message and hint, collapses them
- * into the first one.
+ * Groups findings for display. If more than `identicalFindingsShownMax` findings have the same
+ * message and hint, only the first is shown, with the line numbers of the others.
  */
 export function groupFindings(findings: readonly Finding[]): readonly FindingGroup[] {
   const groups = new Map<string, Finding[]>();
@@ -60,7 +63,10 @@ export function groupFindings(findings: readonly Finding[]): readonly FindingGro
 const lineLengthMax = 2_000;
 const excerptLength = 160;
 
-/** The leading ellipsis replaces the first character of the excerpt, so that columns stay aligned. */
+/**
+ * Cuts an overlong line down to an excerpt that starts at index `from`. A leading ellipsis replaces
+ * the excerpt's first character, so that columns stay aligned.
+ */
 function truncateLine(line: string, from: number): string {
   if (line.length <= lineLengthMax) return line;
   const end = from + excerptLength;
@@ -69,8 +75,8 @@ function truncateLine(line: string, from: number): string {
 }
 
 /**
- * Renders the location and message, then the preceding and the offending line with carets
- * underneath, then the lines of identical findings.
+ * Formats a finding for a terminal. The output has the location and message, then a source excerpt
+ * with carets under the problem. It ends with the line numbers of any identical findings.
  */
 export function renderPretty(
   finding: Finding,
@@ -113,7 +119,7 @@ export function renderPretty(
   return output.join('\n');
 }
 
-/** Returns the column after the word that starts at `column`. The word is at least one character long. */
+/** Returns the column just after the word that starts at `column`, and at least `column + 1`. */
 export function findWordEnd(line: string, column: number): number {
   const word = /^[^\s:]+/.exec(line.slice(column - 1))?.[0] ?? '';
   // Exclude trailing commas and the closing brackets of a flow collection.

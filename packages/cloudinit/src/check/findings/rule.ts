@@ -5,9 +5,10 @@ export type Severity = 'error' | 'warning' | 'info';
 export type Rule = {
   readonly severity: Severity;
   /**
-   * Whether a boot reports this rule's findings. True if the node will differ from what the file
-   * says and nothing else would report that. A boot already has its own reports on etcd cluster
-   * formation and on failed units. The other rules are only reported when a file is checked.
+   * Whether this rule's findings are reported when a node boots, and not only when a file is
+   * checked. True if the node would otherwise silently differ from what the file says. Problems
+   * with etcd cluster formation and failed units do not qualify, because a boot reports them in
+   * other ways.
    */
   readonly isToldAtBoot: boolean;
   readonly title: string;

@@ -5,7 +5,10 @@ import type { Position } from '../../read/tree-node.js';
 /** A tree node, or anything else that has a source position. */
 type Positioned = { readonly position: Position };
 
-/** `endColumn` is exclusive. If it is absent, the span covers the word that starts at this position. */
+/**
+ * A range of text on one line. `endColumn` is exclusive. If it is absent, the span covers the word
+ * that starts at the position.
+ */
 export type Span = Position & { readonly endColumn?: number };
 
 export class Source {
@@ -32,8 +35,8 @@ export class Source {
   }
 
   /**
-   * Locates `substring` on line `line` of a literal block scalar (`|`). For other scalar styles,
-   * whose lines do not map to source lines, returns the start of the value.
+   * Locates `substring` on the given line (1-based) of a multi-line `|` value. Other YAML string
+   * styles do not keep their source lines, so for them it returns the start of the value.
    */
   locateInBlock({ position }: Positioned, line: number, substring: string): Span {
     if (!this.line(position.line).startsWith('|', position.column - 1)) return position;

@@ -18,7 +18,10 @@ const etcd2KeyByOldKey: ReadonlyMap<string, string> = new Map([
   ['peer_addr', 'initial-advertise-peer-urls'],
   ['peer_bind_addr', 'listen-peer-urls'],
 ]);
-/** Keys that cloud-init supports on other systems. The last line lists the keys of its `users` entries. */
+/**
+ * Keys that cloud-init supports on other Linux distributions, but CoreOS does not. Those on the
+ * last line belong in `users` entries.
+ */
 const cloudInitKeys = new Set(
   (
     'apt bootcmd chpasswd disk_setup fs_setup groups locale mounts ntp package_update ' +
@@ -48,7 +51,10 @@ function collectParentPaths(
   return pathsByKey;
 }
 
-/** Suggests where a key belongs that is unknown under `parent`. `parent` is undefined at the top level. */
+/**
+ * Suggests the right section for a key that is not valid under `parent`. `parent` is undefined for
+ * a top-level key.
+ */
 export function misplacedKeyHint(key: string, parent: string | undefined): string | undefined {
   const containerLinuxHint = parent === undefined ? containerLinuxHints.get(key) : undefined;
   if (containerLinuxHint !== undefined) return containerLinuxHint;
@@ -71,7 +77,10 @@ function formatKeyPath(path: readonly string[]): string {
   return `"${path.map((key) => `${key.replaceAll('_', '-')}:`).join(' ')}"`;
 }
 
-/** `firstChar` is the first character of the source text after the key. */
+/**
+ * Returns a hint for a value of the wrong type. `firstChar` is the first source character after the
+ * key and its colon.
+ */
 export function typeHint(node: TreeNode, schema: Schema, firstChar: string | undefined): string {
   if (node.kind === 'null') {
     return firstChar === '#' ? 'it is empty: "#" starts a comment' : 'it is empty';

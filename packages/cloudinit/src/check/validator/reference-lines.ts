@@ -3,7 +3,10 @@
 // item, and reports line 0 if the search fails.
 import { splitLinesCached } from '../../read/text-lines.js';
 
-/** A key as written in the source, or a list index. Undefined if no text could match. */
+/**
+ * One step of a path: a key as written in the source, or a list index. Undefined if the source has
+ * no text to search for.
+ */
 export type PathPart = string | number | undefined;
 
 /** The path to a node, as a linked list from the node to the root. */
@@ -14,9 +17,12 @@ export type Path = {
   referenceLine: number | undefined;
 };
 
-/** Finds the line of a node the way coreos-cloudinit 1.9.3 does. */
+/** Finds the line number of a YAML node by searching the text, as coreos-cloudinit 1.9.3 does. */
 export class ReferenceLines {
-  /** Maps the text before a line's first colon to the 1-based numbers of such lines, in ascending order. */
+  /**
+   * For each key (the text before a line's first colon), the 1-based numbers of the lines that have
+   * it, in ascending order.
+   */
   readonly #linesByKey = new Map<string, number[]>();
   readonly #listItemLines: number[] = [];
 

@@ -1,5 +1,6 @@
-// The validator. It applies the rules in the original's order and sorts the findings by line,
-// without any file or network access. (coreos-cloudinit 1.9.3, config/validate)
+// The validator. It applies the rules in the same order as the original coreos-cloudinit, and sorts
+// the findings by line. It does not access files or the network. (coreos-cloudinit 1.9.3,
+// config/validate)
 import { posix } from 'node:path';
 import { nearestName } from '@corral/kit';
 import { createContentDecoder } from '../../read/content.js';
@@ -18,7 +19,10 @@ import { getEntry } from '../../read/tree.js';
 import { splitLinesCached } from '../../read/text-lines.js';
 import type { MapNode, Position, TreeNode } from '../../read/tree-node.js';
 
-/** Searching for a similar key is slow, so only this many distinct unknown keys per section get a suggestion. */
+/**
+ * At most this many distinct unknown keys per section get a "did you mean" suggestion, because
+ * searching for a similar key is slow.
+ */
 const hintsMax = 100;
 const keyLengthMax = 64;
 
@@ -29,7 +33,10 @@ type NodeLocation = Path & { readonly position: Position };
 
 export type ValidateOptions = {
   readonly release: Release;
-  /** Set to false to omit the hints for unknown keys and wrong types, which take longer than everything else. */
+  /**
+   * Set to false to omit the hints for unknown keys and wrong types. Computing them takes longer
+   * than the rest of the validation.
+   */
   readonly withHints: boolean;
 };
 
@@ -162,7 +169,10 @@ class Validator {
     return line.replace(/^[^\s:]+\s*:\s*/, '')[0];
   }
 
-  /** Like the original, checks only the `etcd` section. */
+  /**
+   * Validates the discovery URL. Like the original coreos-cloudinit, checks only the `etcd` section
+   * and not `etcd2`.
+   */
   checkDiscovery(root: TreeNode): void {
     const coreos = getEntry(root, 'coreos');
     const etcd = getEntry(coreos?.value, 'etcd');
@@ -232,7 +242,7 @@ class Validator {
   }
 }
 
-/** If `knownKeys` is omitted, no similar key is suggested. */
+/** Returns a hint for an unknown key. A similar key is only suggested if `knownKeys` is passed. */
 function keyHint(
   key: string,
   location: NodeLocation,
@@ -270,7 +280,7 @@ function matchesSchema(node: TreeNode, schema: Schema): boolean {
   }
 }
 
-/** Returns the nearest enclosing key, with underscores for hyphens, or undefined at the top level. */
+/** Returns the nearest enclosing key, with hyphens replaced by underscores. Returns undefined at the top level. */
 function findParentKey({ parent }: Path): string | undefined {
   if (parent === undefined) return undefined;
   return typeof parent.part === 'string' ? parent.part.replaceAll('-', '_') : findParentKey(parent);

@@ -1,5 +1,5 @@
-// Describes a program by its commands and global flags. This file defines etcdctl, and etcdutl is
-// the other such program.
+// A command set lists a program's commands and global flags. This file defines the set for etcdctl.
+// etcdutl has its own.
 import { commands, groups } from './command-table.js';
 import type { Command } from './command-table.js';
 import type { Flag } from './flags.js';

@@ -15,13 +15,16 @@ export type Context = Display & {
   /** The number of arguments before `--`, or undefined if there is no `--`. */
   readonly argsLenAtDash: number | undefined;
   readonly endpoints: readonly Endpoint[];
-  /** True if Corral set the endpoints. A command that needs a specific member then finds that member itself. */
+  /**
+   * True if the endpoints come from Corral and not from the user. A command that must run on a
+   * specific member may then pick that member itself.
+   */
   readonly mayChooseMember: boolean;
-  /** Set for user, role and auth commands while ETCDCTL_API is unset. */
+  /** Applies user, role and auth commands to both APIs. Undefined for other commands, and if ETCDCTL_API is set. */
   readonly both: BothAccounts | undefined;
   readonly caller: Etcd3Caller;
   /** Returns a caller that uses only the given endpoint. */
   readonly callerForEndpoint: (endpoint: Endpoint) => Etcd3Caller;
-  /** The signal and timeout for a short-running command. */
+  /** The options for each call, which hold the abort signal. The caller itself applies --command-timeout. */
   readonly callOptions: CallOptions;
 };

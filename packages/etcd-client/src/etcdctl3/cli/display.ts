@@ -11,8 +11,8 @@ const outputFormats = ['simple', 'fields', 'json', 'protobuf', 'table'] as const
 export type OutputFormat = (typeof outputFormats)[number];
 
 /**
- * For each supported format, a function that renders the complete output as a byte string.
- * Requesting any other format is an error.
+ * One function per supported output format, which renders the complete output as a byte string.
+ * Requesting a format that is missing here is an error.
  */
 export type Renderers = Partial<Readonly<Record<OutputFormat, () => string>>>;
 

@@ -40,7 +40,10 @@ export class Flags {
     this.#definitions = new Map(definitions.map((flag) => [flag.name, flag]));
   }
 
-  /** Throws `Exit` if `value` is invalid for the flag. `spelling` is the flag's name for the error message. */
+  /**
+   * Sets a flag, or throws `UsageError` if `value` is invalid. `spelling` is how the error message
+   * names the flag.
+   */
   set(name: string, value: string, spelling = `--${name}`): void {
     const problem = validateValue(this.#flag(name).kind, value);
     if (problem !== undefined)
@@ -79,10 +82,11 @@ export class Flags {
 export type ParsedArgs = {
   readonly flags: Flags;
   readonly args: readonly string[];
+  /** The number of arguments before `--`, or undefined if there is no `--`. */
   readonly argsLenAtDash: number | undefined;
 };
 
-/** Throws `UsageExit` for an unknown flag or an invalid value. */
+/** Parses flags and positional arguments. Throws `UsageError` for an unknown flag or an invalid value. */
 export function parseArgs(argv: readonly string[], definitions: readonly Flag[]): ParsedArgs {
   const flags = new Flags(definitions);
   const args: string[] = [];
@@ -164,7 +168,7 @@ function invalidSyntaxMessage(parser: string, value: string): string {
   return `strconv.${parser}: parsing "${value}": invalid syntax`;
 }
 
-/** Parses a decimal integer. On failure, throws the `Exit` that `toError` builds from the reason. */
+/** Parses a decimal integer. On failure, throws the `ExitError` that `toError` builds from the reason. */
 export function parseDecimal(arg: string, toError: (reason: string) => Exit): number {
   if (/^[+-]?\d+$/.test(arg)) return Number(arg);
   throw toError(invalidSyntaxMessage('ParseInt', arg));
@@ -197,7 +201,7 @@ export function requireSingleArg(args: readonly string[], message: string): stri
 }
 
 /**
- * Parses a hexadecimal member ID. On failure, throws an `Exit` with the message that `formatError`
+ * Parses a hexadecimal member ID. On failure, throws an `ExitError` with the message that `formatError`
  * builds from the reason.
  */
 export function parseMemberId(

@@ -52,8 +52,8 @@ const prefix = 'ETCDCTL_';
 const nonFlagVariables = new Set(['ETCDCTL_API', 'ETCDCTL_WATCH_KEY', 'ETCDCTL_WATCH_RANGE_END']);
 
 /**
- * Returns a variable that the user has set although its flag is also given. Variables that Corral
- * set do not conflict.
+ * Finds a setting that the user gave both as a flag and as an environment variable, and returns the
+ * variable's name. Variables that Corral set do not count.
  */
 export function conflictingVariable(
   flags: Flags,
@@ -81,8 +81,8 @@ export function applyV2Username(
 }
 
 /**
- * Sets the flags that the command line omits from their environment variables. Returns the
- * unrecognized ETCDCTL_ variables.
+ * Fills in each flag that was not given from its ETCDCTL_ environment variable. Returns the names
+ * of the ETCDCTL_ variables that match no flag.
  */
 export function applyVariables(
   flags: Flags,

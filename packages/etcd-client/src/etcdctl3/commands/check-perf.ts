@@ -1,5 +1,5 @@
-// The `check perf` command. It writes at a fixed rate for one minute, from clients that each have
-// one request in flight, and evaluates the results as etcdctl does.
+// The `check perf` command. It writes at a fixed rate for one minute, with one request in flight
+// per client, and then checks throughput and latency against etcdctl's thresholds.
 import { randomBytes } from 'node:crypto';
 import { endOfPrefix } from '../../v3/bytes.js';
 import { toByteString } from '../../command-line/bytes.js';
@@ -53,7 +53,7 @@ export async function runCheckPerf(context: Context): Promise<void> {
   if (!hasPassed) throw new Exit('error');
 }
 
-/** Returns the latency of each write in seconds. */
+/** Runs the write load, and returns the latency of each write in seconds. */
 async function runWriteLoad(
   { caller, io }: Context,
   { rate, clients }: { readonly rate: number; readonly clients: number },

@@ -13,7 +13,7 @@ import { parseMemberId, requireSingleArg } from '../cli/flags.js';
 import { goJson, goJsonString } from '../go-format/go-json.js';
 import { formatGoDuration, formatSize } from '../go-format/go-text.js';
 
-/** Returns the configured endpoints or, with --cluster, those of all members. */
+/** Returns the configured endpoints. With --cluster, returns the client URLs of all members instead. */
 async function targetEndpoints(context: Context): Promise<readonly Endpoint[]> {
   const { flags, caller, endpoints, callOptions } = context;
   if (!flags.bool('cluster')) return endpoints;
@@ -77,7 +77,8 @@ async function checkHealth(context: Context, endpoint: Endpoint): Promise<Health
   let error = '';
   try {
     await caller.call('range', { key: 'health' }, callOptions).catch((readError: unknown) => {
-      // A "permission denied" error also comes after the quorum round, so it counts as healthy.
+      // The server checks permissions only after it has reached a quorum, so "permission denied"
+      // also proves health.
       if (!isEtcd3Failure(readError, failures.permissionDenied)) throw readError;
     });
     const { alarms } = await caller.call('alarm', {}, callOptions);
@@ -159,7 +160,7 @@ function statusCells(status: ResponseOf<'status'>): readonly string[] {
     formatSize(dbSize),
     formatSize(dbSizeInUse),
     `${100 - Math.floor((dbSizeInUse * 100) / (dbSize || 1))}%`,
-    // Go prints a quota of -1 (no quota) as the largest unsigned integer.
+    // A quota of -1 means no quota. Go's etcdctl treats it as unsigned and prints 2^64 bytes.
     formatSize(dbSizeQuota < 0 ? 2 ** 64 : dbSizeQuota),
     String(status.leader === status.header?.memberId),
     String(status.isLearner),
@@ -282,8 +283,8 @@ function showAlarms({ show }: Context, response: ResponseOf<'alarm'>): void {
 }
 
 /**
- * Returns the leader's advertised client URLs. The endpoints that Corral sets may belong to a proxy
- * or to members that are down.
+ * Returns the leader's advertised client URLs. They are looked up because the endpoints that Corral
+ * sets may belong to a proxy, or to members that are down.
  */
 async function leaderEndpoints({
   flags,

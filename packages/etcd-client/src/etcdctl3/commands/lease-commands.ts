@@ -121,7 +121,10 @@ function parseLeaseIdArg(args: readonly string[], message: string): bigint {
   return parseLeaseId(requireSingleArg(args, message));
 }
 
-/** In the JSON of these responses, the header's fields appear at the top level. */
+/**
+ * Returns the JSON and protobuf renderers for a lease response. Its JSON has the header's fields at
+ * the top level, followed by `fields`.
+ */
 function leaseRenderers<T extends { readonly header: ResponseHeader | undefined }>(
   type: MessageType<T>,
   response: T,

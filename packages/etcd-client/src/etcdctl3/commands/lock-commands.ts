@@ -1,5 +1,5 @@
-// The `lock` and `elect` commands. Both wait in a queue of keys attached to leases, using the same
-// protocol as other etcd clients.
+// The `lock` and `elect` commands. Each contender creates a key with a lease under a common prefix,
+// and the oldest key wins. Other etcd clients use the same protocol.
 import { encodeRawText } from '@corral/kit';
 import { endOfPrefix } from '../../v3/bytes.js';
 import { Lease } from '../../v3/lease.js';
@@ -51,7 +51,7 @@ export async function runElect(context: Context): Promise<void> {
   });
 }
 
-/** Joins the queue, runs `use` on reaching its head, and then leaves the queue. */
+/** Joins the queue of contenders for `name`, waits until it is first, runs `use`, and then leaves the queue. */
 async function withQueueHead(
   { caller, io }: Context,
   request: { readonly name: string; readonly value?: string; readonly ttlSeconds: number },

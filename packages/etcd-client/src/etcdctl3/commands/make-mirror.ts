@@ -11,7 +11,10 @@ import { requireSingleArg } from '../cli/flags.js';
 import type { Context } from '../cli/context.js';
 
 const keysPerPage = 1_000;
-/** etcd's default limit for a transaction. A single range delete can produce more changes than this. */
+/**
+ * etcd's default limit on operations per transaction. One range delete can produce more changes in
+ * a single revision, so they are split into batches.
+ */
 const txnOperationsMax = 128;
 const reportIntervalMs = 30_000;
 

@@ -47,8 +47,8 @@ export async function runSnapshotSave(context: Context): Promise<void> {
 }
 
 /**
- * Returns the endpoint of a member that has every committed write or, without a quorum, of the
- * member with the highest applied index.
+ * Picks the endpoint to take a snapshot from. Prefers a member that serves a quorum read, because
+ * it has every committed write. Without a quorum, picks the member with the highest applied index.
  */
 async function findUpToDateMember({
   caller,
@@ -111,7 +111,7 @@ export async function runSnapshotRestore({
     .catch((error: unknown) => {
       throw new Exit('error', formatStartError('restore', error));
     });
-  // The store's program has already printed the reason.
+  // `etcd2 restore` has already printed the error.
   if (code !== 0) throw new Exit('error');
 }
 
@@ -132,7 +132,7 @@ export function runSnapshotStatus({ args, show }: Context): Promise<void> {
 }
 
 /**
- * Opens a snapshot file and returns the result of `read`. Throws `Exit` if the file cannot be
+ * Opens a snapshot file and returns the result of `read`. Throws `ExitError` if the file cannot be
  * opened or `read` throws.
  */
 export function readDatabase<T>(path: string, read: (database: DatabaseReader) => T): T {

@@ -25,7 +25,10 @@ import {
 type Compare = NonNullable<RequestOf<'txn'>['compare']>[number];
 type Operation = NonNullable<RequestOf<'txn'>['success']>[number];
 
-/** etcd accepts 128 operations by default. */
+/**
+ * Limits the input lines that are buffered. This is far above etcd's default limit of 128
+ * operations per transaction.
+ */
 const linesMax = 100_000;
 
 export async function runTxn(context: Context): Promise<void> {

@@ -45,7 +45,10 @@ async function applyAndReport<Name extends RpcName>(
   });
 }
 
-/** Only the simple format merges both APIs. The other formats print a v3 response, so they show v3 alone. */
+/**
+ * Returns the accounts of both APIs if the output can merge them, which only the simple format can.
+ * The other formats print a v3 response.
+ */
 function bothAccountsForReading({ both, format }: Context): BothAccounts | undefined {
   return format === 'simple' ? both : undefined;
 }

@@ -93,7 +93,10 @@ function parseWatchSpec(parsed: ParsedArgs, environmentRange: readonly string[])
   return { flags, range, program };
 }
 
-/** Resolves when the cluster or the user ends the watch. Keeps `progress` at the last revision that was printed. */
+/**
+ * Prints the events of one watch until the cluster or the user ends it. Records the last printed
+ * revision in `progress`.
+ */
 async function streamEvents(
   context: Context,
   { flags, range, program }: WatchSpec,

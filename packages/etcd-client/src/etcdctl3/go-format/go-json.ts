@@ -8,7 +8,10 @@ export function goJson<T extends object>(type: MessageType<T>, message: Sparse<T
   return encodeObject(type, message);
 }
 
-/** Returns the message's fields as "name":value strings, for an object that has additional fields. */
+/**
+ * Returns a message's fields as "name":value strings, so that the caller can combine them with
+ * other fields in one JSON object.
+ */
 export function goJsonFields<T extends object>(
   type: MessageType<T>,
   message: Sparse<T> | undefined,

@@ -1,4 +1,5 @@
-// Formats, with Go's messages, how a program that `lock` or `watch` ran has failed.
+// Describes the failure of a program that `lock` or `watch` ran, using the same messages as Go's
+// os/exec.
 import { errorMessage, systemErrorCode } from '@corral/kit';
 
 /** Go's signal descriptions, indexed by signal number. */
@@ -21,7 +22,7 @@ const signalDescriptions = [
   'terminated',
 ];
 
-/** `code` is a nonzero result of `Io.runProgram`. */
+/** Describes a nonzero result of `Io.runProgram`: an exit code, or the negated number of a signal. */
 export function formatExitStatus(code: number): string {
   return code > 0
     ? `exit status ${code}`

@@ -1,4 +1,4 @@
-// Tests the error that ends a command early, as code that calls the commands sees it.
+// Tests the exit code and message of the error that ends a command.
 import { expect, it } from 'vitest';
 import { Flags } from '../../../src/etcdctl3/cli/flags.js';
 

@@ -93,7 +93,7 @@ function tokenize(args: readonly string[]): Tokens {
   for (const { name, short, value } of allFlags) {
     const type = value === undefined ? 'boolean' : 'string';
     options[name] = { type, ...(short === undefined ? {} : { short }) };
-    // fleetctl 1.0 spells short flags with two dashes, as in "--l".
+    // Also accept short flags with two dashes ("--l"), which is how fleetctl 1.0 spells them.
     if (short !== undefined) options[short] = { type };
   }
   return parseArgs({ args: [...args], options, strict: false, tokens: true }).tokens;

@@ -36,7 +36,7 @@ export type Io = {
   readonly startProgram: (argv: readonly string[]) => Program;
   /** Returns the ID of the local machine, or undefined if it has none. */
   readonly machineId: () => string | undefined;
-  /** Runs commands on machines in place of ssh. */
+  /** If set, commands run on machines through this runner instead of ssh. */
   readonly reach?: MachineRunner | undefined;
 };
 

@@ -105,7 +105,10 @@ async function printTable<T>(
   return 0;
 }
 
-/** Replaces control characters, so that user-provided text can neither add columns nor control the terminal. */
+/**
+ * Replaces control characters with spaces, so that user-provided text cannot add columns or inject
+ * terminal escapes.
+ */
 function sanitizeCell(text: string): string {
   return text === '' ? '-' : text.replace(/\p{Cc}+/gu, ' ');
 }

@@ -8,7 +8,7 @@ export function shortId(id: string, isFull = false): string {
   return isFull ? id : `${id.slice(0, idLength)}...`;
 }
 
-/** Caches the machine list, and fetches it again once for each ID that is not in the cache. */
+/** Looks up machines by ID. It caches the machine list, and refetches it at most once per unknown ID. */
 export class MachineNames {
   readonly #fleet: Pick<Fleet, 'machines'>;
   #cache: ReadonlyMap<string, MachineView> = new Map();

@@ -24,7 +24,10 @@ export async function run(context: Context): Promise<number> {
   return isSuccess ? 0 : 1;
 }
 
-/** Resolves to false on failure. An inactive unit is skipped, which fleet does not count as a failure. */
+/**
+ * Restarts one unit, and resolves to false on failure. As in fleet, an inactive unit is skipped and
+ * does not count as a failure.
+ */
 async function restart(context: Context, unit: UnitView): Promise<boolean> {
   const { fleet, flags, stdout, stderr } = context;
   const { name, targetState } = unit;

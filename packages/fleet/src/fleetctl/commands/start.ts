@@ -42,7 +42,10 @@ async function load({ fleet }: Context, { name, targetState }: UnitView): Promis
   return targetState !== 'loaded' && fleet.setTargetState(name, 'loaded');
 }
 
-/** Resolves to false if the unit is already running. A launched unit that has since exited is started again. */
+/**
+ * Triggers the start of a unit, and resolves to false if it is already running. A launched unit
+ * that has since exited is started again.
+ */
 async function start(context: Context, unit: UnitView, checkers: UnitCheckers): Promise<boolean> {
   const { fleet } = context;
   const { name, targetState, currentState, machineId, file } = unit;
@@ -58,8 +61,8 @@ async function start(context: Context, unit: UnitView, checkers: UnitCheckers): 
 }
 
 /**
- * Restarts a unit by briefly setting it to loaded, because agents only act on a change of target
- * state. Resolves to false if it did not stop.
+ * Restarts a unit by setting its target state to "loaded" and back to "launched", because agents
+ * act only when that state changes. Resolves to false if the unit did not stop.
  */
 export async function relaunch(
   context: Context,

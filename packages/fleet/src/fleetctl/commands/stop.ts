@@ -19,7 +19,8 @@ export async function run(context: Context): Promise<number> {
       stderr(`Unable to stop unit ${unit.name} in state inactive\n`);
       isSuccess = false;
     }
-    // Check the target state, so that a unit that is still waiting for a machine is stopped too.
+    // Check the target state and not the current one, so that a unit that is still waiting for a
+    // machine is stopped too.
     const isAlreadyStopped = unit.targetState === 'inactive' || unit.targetState === targetState;
     if (isAlreadyStopped || !(await context.fleet.setTargetState(unit.name, targetState))) continue;
     if (isGlobal(unit)) context.stdout(`Triggered global unit ${unit.name} ${command}\n`);

@@ -14,8 +14,8 @@ import { readUnitBytes } from './read-unit-file.js';
 import { toUnitName } from './unit-args.js';
 
 /**
- * For each command, the target states in which --replace may change a unit. `submit` replaces only
- * inactive units, because it would otherwise stop a unit unexpectedly.
+ * The target states in which each command's --replace may change a unit. `submit` replaces only
+ * inactive units, because replacing any other unit would stop it unexpectedly.
  */
 const replaceableStates: Readonly<Record<string, readonly TargetState[]>> = {
   submit: ['inactive'],
@@ -31,7 +31,10 @@ type Plan = {
   readonly file: UnitFile | undefined;
 };
 
-/** Resolves to the unit names in order. If any unit is invalid, prints the problems and resolves to undefined. */
+/**
+ * Submits the units that the arguments name, and returns their names in order. If any unit is
+ * invalid, prints the problems, submits nothing and returns undefined.
+ */
 export async function submitUnits(context: Context): Promise<readonly string[] | undefined> {
   const { command, fleet, signal, stdout, stderr } = context;
   const plans = new Map<string, Plan>();
@@ -60,7 +63,7 @@ export async function submitUnits(context: Context): Promise<readonly string[] |
   return [...plans.keys()];
 }
 
-/** Returns the plan for one argument, or an error message. */
+/** Decides what to upload for one argument. Returns an error message if the argument or its file is invalid. */
 async function planUnit(context: Context, arg: string): Promise<Plan | string> {
   const name = toUnitName(arg);
   const nameProblem = unitNameProblem(name);
@@ -75,8 +78,8 @@ async function planUnit(context: Context, arg: string): Promise<Plan | string> {
 }
 
 /**
- * Plans for a unit that the cluster already has. Without --replace the unit stays unchanged, even
- * if its local file differs or is unreadable.
+ * Decides whether to replace a unit that the cluster already has. Without --replace it stays
+ * unchanged, even if its local file differs or is unreadable.
  */
 async function planExisting(
   { command, flags, signal, stdout, stderr }: Context,
@@ -108,8 +111,8 @@ async function planExisting(
 }
 
 /**
- * Finds the contents of a new unit. Its own file comes first, then its template in the cluster,
- * then the template file next to it.
+ * Finds the contents of a new unit. Prefers the unit's local file, then its template in the
+ * cluster, and then a local template file in the same directory.
  */
 async function findNewUnitFile(
   { fleet, flags, signal, stderr }: Context,
@@ -156,8 +159,8 @@ type LocalFile = {
 };
 
 /**
- * Reads the file that `arg` names, or else the template file next to it. Returns an error message
- * if the file cannot be read.
+ * Reads the file that `arg` names or, for an instance without one, the template file in the same
+ * directory. Returns undefined if neither exists, and an error message if the file cannot be read.
  */
 async function findFile(arg: string, signal: AbortSignal): Promise<LocalFile | string | undefined> {
   const path = withUnitType(arg);

@@ -9,8 +9,8 @@ import { done } from './wait-for-units.js';
 import type { UnitChecker, UnitObservation, Verdict } from './wait-for-units.js';
 
 /**
- * How long an unchanged state is considered possibly stale. Machines report once per second, so a
- * request takes a while to show.
+ * How long to wait before an unchanged "inactive" or "failed" state is believed. Machines report
+ * once per second, so the effect of a start shows up with a delay.
  */
 const settleTimeMs = 3_000;
 /** The systemd active states of a running unit. */
@@ -35,7 +35,7 @@ export class UnitCheckers {
   }
 
   /**
-   * Records a unit's state before it is started, so that `isStarted` does not mistake an old
+   * Records a unit's state before it is started, so that `checkStarted` does not mistake an old
    * failure for a new one.
    */
   recordStateBeforeStart(name: string, state: UnitState | undefined): void {
@@ -67,7 +67,7 @@ export class UnitCheckers {
     return { kind: 'failed', reason: `${problem} on ${machine}. See fleetctl status ${name}` };
   };
 
-  /** Done when the unit is no longer running. It stays loaded on its machine. */
+  /** Checks that the unit is no longer running. It stays loaded on its machine. */
   readonly isStopped: UnitChecker = async (name, observation) => {
     const { unit } = observation;
     if (unit === undefined) return destroyedVerdict;
@@ -99,7 +99,7 @@ export class UnitCheckers {
     return done;
   };
 
-  /** Done when no machine reports a state for the destroyed unit any more. */
+  /** Checks that no machine still reports a state for a destroyed unit. */
   readonly isGone: UnitChecker = async (_name, { states }) => {
     const [state] = states;
     if (state === undefined) return done;
@@ -124,7 +124,8 @@ export class UnitCheckers {
   }
 
   async #printState(unit: UnitView): Promise<void> {
-    // An inactive unit may still have a machine, because the engine unschedules it a moment later.
+    // Omit the machine of an inactive unit. It may still be set, because the engine unschedules the
+    // unit a moment later.
     const isUnplaced = unit.currentState === 'inactive' || unit.machineId === undefined;
     const machineSuffix = isUnplaced ? '' : ` on ${await this.#describeMachine(unit)}`;
     this.#stdout(`Unit ${unit.name} ${unit.currentState}${machineSuffix}\n`);

@@ -1,10 +1,10 @@
-// Waits until units reach the state that a command requested. After a few seconds, prints what it
-// is waiting for.
+// Waits until units reach the state that a command requested. If that takes more than a few
+// seconds, prints why each unit is not there yet.
 import type { UnitState } from '../../model/snapshot.js';
 import type { UnitView } from '../../model/views.js';
 import type { Context } from '../cli/context.js';
 
-/** One poll's view of a unit. `unit` is undefined if the unit no longer exists. */
+/** A unit and its states, as of one poll. `unit` is undefined if the unit no longer exists. */
 export type UnitObservation = {
   readonly unit: UnitView | undefined;
   readonly states: readonly UnitState[];
@@ -28,7 +28,10 @@ const pollIntervalMs = 250;
 const attemptMs = 2_000;
 const progressDelayMs = 5_000;
 
-/** Resolves to false, after printing the reason, if a unit failed or the wait timed out. */
+/**
+ * Polls until `checker` reports every unit as done or failed. If a unit failed or the wait timed
+ * out, prints the reason and resolves to false.
+ */
 export async function waitForUnits(
   context: Context,
   names: readonly string[],

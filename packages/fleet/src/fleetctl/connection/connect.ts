@@ -10,7 +10,7 @@ import type { Io } from '../cli/context.js';
 import type { Fleet } from '../drivers/fleet.js';
 import type { Tunnel } from './tunnel.js';
 
-/** For an invalid endpoint, rejects with an error that names the invalid part. */
+/** Connects with the driver that the flags select. Rejects with an explanation if the endpoint is invalid. */
 export async function connect(flags: Flags, io: Io, command: string): Promise<Fleet> {
   const [firstEndpoint = ''] = flags.text('endpoint').split(',');
   const url = parseEndpoint(firstEndpoint);

@@ -5,8 +5,8 @@ import type { Flags } from '../cli/command-line.js';
 import type { Context } from '../cli/context.js';
 
 /**
- * Runs ssh and resolves to its exit code. Resolves to 1 without running it if `host` is a process
- * node, because ssh would reach the host machine instead.
+ * Runs ssh and resolves to its exit code. If `host` is a Corral node that runs as local processes,
+ * prints an error and resolves to 1 instead, because ssh would log in to the host machine.
  */
 export function runSsh(
   { flags, environment, stderr, runProgram }: Context,

@@ -1,5 +1,5 @@
-// Implements --tunnel, which reaches fleetd through another host. ssh forwards a local socket that
-// lives in a private directory.
+// Implements --tunnel, which reaches fleetd through another host. ssh forwards a local Unix socket,
+// which is created in a directory that other users cannot access.
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

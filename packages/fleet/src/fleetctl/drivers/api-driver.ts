@@ -44,7 +44,10 @@ export class ApiDriver implements Fleet {
     return isMissing(response) ? undefined : this.#read(response, unitFromJson);
   }
 
-  /** Filters the list of states, because fleet 1.0 cannot report on a single unit that has no state. */
+  /**
+   * Always uses the list endpoint, because fleet 1.0's endpoint for a single unit cannot report
+   * that the unit has no state.
+   */
   states(unit?: string): Promise<readonly UnitState[]> {
     const query = unit === undefined ? {} : { unitName: unit };
     return this.#list('state', 'states', unitStateFromJson, query);
@@ -61,8 +64,8 @@ export class ApiDriver implements Fleet {
 
   async setTargetState(name: string, desiredState: TargetState): Promise<boolean> {
     const response = await this.#requests.exchange('PUT', unitPath(name), { desiredState, name });
-    // fleet treats a state change for an unknown unit as creating one without contents, and
-    // responds with 409.
+    // For an unknown unit, fleet takes this request as an attempt to create a unit without
+    // contents, and responds with 409.
     if (isMissing(response) || response.status === 409) return false;
     this.#check(response);
     return true;

@@ -56,7 +56,7 @@ export class RegistryDriver implements Fleet {
     return explainUnit(await this.#registry.snapshot(), name);
   }
 
-  /** The registry holds no status text or logs. */
+  /** Not supported, because the registry holds no status text or logs. */
   report(): Promise<undefined> {
     return Promise.resolve(undefined);
   }

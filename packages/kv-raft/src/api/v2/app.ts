@@ -53,13 +53,13 @@ export type AppOptions = {
   readonly commandLine: readonly string[];
   /** Whether to serve /debug/pprof (-enable-pprof). Default: false. */
   readonly profiling?: boolean;
-  /** Runs a function after pending I/O has been processed. Default: `setImmediate`. */
+  /** Schedules a function to run after pending I/O has been processed. Default: `setImmediate`. */
   readonly defer?: (run: () => void) => void;
-  /** Default: bcrypt in a worker thread. */
+  /** The password hasher. Default: bcrypt in a worker thread. */
   readonly hasher?: PasswordHasher;
   /** Metrics that the member's other components collect. */
   readonly metrics?: MemberMetrics | undefined;
-  /** Default: only the limits that etcd itself has. */
+  /** Limits on client requests. By default, only etcd's built-in limits apply. */
   readonly limits?: RequestLimits;
   /** Whether to reject requests that etcd would silently misinterpret (-strict-requests). Default: false. */
   readonly strictRequests?: boolean;
@@ -80,8 +80,8 @@ export class App implements FastPathHandler {
   readonly #auth: AuthRoutes;
   readonly #status: StatusOptions;
   /**
-   * True if v2 is served and no CORS or request head limit is configured, so that the headers
-   * cannot affect the response.
+   * Whether requests may use the fast path, which skips header checks. This requires that v2 is
+   * served, and that neither CORS nor a header or URL limit is configured.
    */
   readonly #allowsFastPath: boolean;
   readonly #openResponses = new Set<ServerResponse>();
@@ -136,6 +136,10 @@ export class App implements FastPathHandler {
     return this.#drainRejectionCount;
   }
 
+  /**
+   * Handles a /v2/keys request from the fast path. Returns 'pieces' if the response is streamed in
+   * chunks, or undefined if Node's HTTP server must handle the request instead.
+   */
   answer(
     request: FastPathRequest,
     createReader: () => WatchReader,
@@ -200,7 +204,8 @@ export class App implements FastPathHandler {
   /** Starts rejecting new requests with an error that tells the client that they were not executed. */
   drain(): void {
     this.#isDraining = true;
-    // Close these connections after their response, so that no further request races with the shutdown.
+    // Disable keep-alive for requests in flight, so that their clients do not send another request
+    // while the server is shutting down.
     for (const response of this.#openResponses) response.shouldKeepAlive = false;
   }
 
@@ -289,8 +294,8 @@ export class App implements FastPathHandler {
 }
 
 /**
- * Node accepts a request line without a version or with HTTP/2.0, and duplicate Host headers. Go
- * rejects all three.
+ * Returns whether Go's server would accept the request as HTTP/1.x. Unlike Node, Go rejects a
+ * missing version, version HTTP/2.0, and duplicate Host headers.
  */
 function isHttp1(request: IncomingMessage): boolean {
   if (request.httpVersionMajor !== 1) return false;
@@ -307,7 +312,7 @@ function isHttp1(request: IncomingMessage): boolean {
 /** `path` is percent-decoded, `query` is raw. */
 type RequestTarget = { readonly path: string; readonly query: string };
 
-/** Returns undefined if the path has an invalid percent escape. */
+/** Splits a request target into path and query. Returns undefined if the path has an invalid percent escape. */
 function parseTarget(requestTarget: string): RequestTarget | undefined {
   const url = toOriginForm(requestTarget);
   const queryStart = url.indexOf('?');

@@ -24,7 +24,7 @@ interface Schedule {
 export interface History {
   /** The current revision. */
   readonly revision: number;
-  /** Only the leader compacts. */
+  /** Whether this member is the leader. Only the leader compacts. */
   readonly isLeader: boolean;
   compact(revision: number): Promise<unknown>;
 }
@@ -84,7 +84,10 @@ export class AutoCompactor {
   }
 }
 
-/** Compacts once per period, or once per hour if that is shorter, and samples the revision ten times as often. */
+/**
+ * Compacts revisions that are older than the retention period. It runs once per period or once per
+ * hour, whichever is more often, and samples the revision ten times between runs.
+ */
 class PeriodicSchedule implements Schedule {
   readonly checkIntervalMs: number;
   readonly #clock: Clock;
@@ -92,7 +95,10 @@ class PeriodicSchedule implements Schedule {
   readonly #samplesMax: number;
   /** The revision at each recent check. The first sample is one period old. */
   readonly #revisions: number[];
-  /** Time between compactions. The first one waits for a full period. */
+  /**
+   * The time to wait before the next compaction. It is the full retention period at first, then
+   * `#compactIntervalMs`.
+   */
   #waitMs: number;
   #lastCompactedAt: number;
 

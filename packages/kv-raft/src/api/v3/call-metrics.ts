@@ -32,7 +32,10 @@ const bucketBounds = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
 type RequestCounts = { unary: number; stream: number };
 /** The label for clients that send no API version. */
 const unknownVersion = 'unknown';
-/** Bounds the label's cardinality, because clients can send any version. Further versions count as unknown. */
+/**
+ * Maximum number of distinct API version labels, because clients can send any string. Additional
+ * versions are counted as unknown.
+ */
 const versionsMax = 100;
 
 const streamingByPath: ReadonlyMap<string, keyof typeof typeNames> = new Map(
@@ -46,12 +49,12 @@ export class CallMetrics {
   readonly #messagesSent = new Counter('grpc_server_msg_sent_total');
   readonly #bytesReceived = new Counter('etcd_network_client_grpc_received_bytes_total').fromZero();
   readonly #bytesSent = new Counter('etcd_network_client_grpc_sent_bytes_total').fromZero();
-  /** Keyed by the client-api-version metadata, which etcd's own clients send. */
+  /** Request counts by the client-api-version metadata, which etcd's own clients send. */
   readonly #requestsByVersion = new Map<string, RequestCounts>([
     [unknownVersion, { unary: 0, stream: 0 }],
   ]);
   readonly #durations = new DurationHistogram(bucketBounds, 'grpc_server_handling_seconds');
-  /** Defined only if durations are recorded. */
+  /** The clock for measuring call durations, or undefined if they are not recorded. */
   readonly #clock: Clock | undefined;
   readonly #observers = new Map<string, CallObserver>();
   readonly #labels = new Map<string, string>();

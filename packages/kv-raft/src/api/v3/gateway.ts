@@ -1,6 +1,6 @@
-// The JSON gateway, which serves v3 calls over HTTP/1.1 under /v3/ and /v3beta/. The request and
-// response bodies each hold one message, or a sequence of messages for a stream. Over a WebSocket,
-// each WebSocket message holds one.
+// The JSON gateway, which serves v3 calls over HTTP/1.1 under /v3/ and /v3beta/. A body holds one
+// JSON message, or a sequence of them for a streaming call. Over a WebSocket, each JSON message is
+// sent as one WebSocket message.
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
 import {
   JsonError,
@@ -28,7 +28,7 @@ type AnyUnary = UnaryCall<object, object>;
 type AnyStream = StreamCall<object, object>;
 type OnError = (error: unknown, path: string) => void;
 
-/** Allows for JSON with base64 being larger than the protobuf message. */
+/** A JSON body may exceed the protobuf size limit by this factor, because JSON and base64 take more space. */
 const jsonOverheadFactor = 2;
 
 export type Gateway = (
@@ -38,8 +38,8 @@ export type Gateway = (
 ) => Promise<void>;
 
 /**
- * The returned handler resolves once the response is sent or the stream has started. `bytesMax`
- * limits the size of a request message.
+ * Creates the gateway's request handler, which resolves once the response is sent or the stream has
+ * started. `bytesMax` limits the size of a request message.
  */
 export function createGateway(
   { calls, admission }: { readonly calls: Calls; readonly admission: Admission },
@@ -99,7 +99,8 @@ export function createGateway(
       const caller = toCaller(request);
       const result = admission.call(name, unary, message, bytes, caller);
       onClientGone(request, response, () => {
-        // Only calls that block on other clients can be canceled.
+        // The client has disconnected. Only calls that wait for other clients, such as Lock, can be
+        // canceled.
         if (response.writableFinished || caller.onCancel === undefined) return;
         caller.onCancel();
         response.destroy();
@@ -121,7 +122,10 @@ export function createGateway(
   };
 }
 
-/** Rejects a call during shutdown. It was not executed, so the client can retry on another member. */
+/**
+ * Rejects a call during shutdown without executing it, so that the client can retry on another
+ * member. Returns false if `path` is not a v3 call.
+ */
 export function rejectWhileDraining(response: ServerResponse, path: string): boolean {
   if (!rpcsByGatewayPath.has(path)) return false;
   const message = `${failures.notCapable.message}: this member is shutting down`;
@@ -152,15 +156,18 @@ async function readBody(request: IncomingMessage, bytesMax: number): Promise<Buf
   return Buffer.concat(chunks);
 }
 
-/** For a message that was not read completely, `size` is that of its JSON, because the protobuf size is unknown. */
+/**
+ * Builds gRPC's error for an oversized message. If the body was not parsed, `size` is the JSON
+ * size, because the protobuf size is unknown.
+ */
 function tooLarge(size: number, bytesMax: number): GrpcError {
   const message = `grpc: received message larger than max (${size} vs. ${bytesMax})`;
   return new GrpcError(grpcStatus.resourceExhausted, message);
 }
 
 /**
- * Serves a streaming call. The end of the request body only half-closes the stream, and so does
- * invalid JSON in the body.
+ * Serves a streaming call. When the request body ends or contains invalid JSON, the stream is only
+ * half-closed, so responses continue.
  */
 function serveStream(
   request: IncomingMessage,

@@ -22,8 +22,8 @@ function isKnownService(request: Buffer): boolean {
 }
 
 /**
- * `join` registers a stream that waits for events, so that it is ended on shutdown, and returns a
- * function that unregisters it.
+ * Creates the methods of the health service. `register` adds a Watch stream to those that are ended
+ * on shutdown, and returns a function that removes it.
  */
 export function healthMethods(join: Watches['register']): Map<string, Method> {
   return new Map<string, Method>([
@@ -45,7 +45,8 @@ export function healthMethods(join: Watches['register']): Map<string, Method> {
     [
       '/grpc.health.v1.Health/Watch',
       {
-        // The status never changes, so the client gets one message until it leaves.
+        // The status never changes, so send it once and keep the stream open until the client
+        // disconnects.
         stream(call) {
           call.onMessage = (request) => {
             const { serving, serviceUnknown } = status;

@@ -22,7 +22,7 @@ export type ServiceDependencies = {
   readonly onError: (error: unknown, path: string) => void;
 };
 
-/** `extraServices` are methods that are not part of etcd's API. */
+/** Builds the table of gRPC methods from the v3 calls and `extraServices`, which are not part of etcd's API. */
 export function grpcServices(dependencies: ServiceDependencies, extraServices: Services): Services {
   const services = new Map<string, Method>(extraServices);
   for (const [name, call] of Object.entries(dependencies.calls.unary) as NamedCalls<AnyUnary>) {
@@ -105,7 +105,10 @@ function streamMethod(
   };
 }
 
-/** `errorPrefix` is the start of etcd's error message, which differs between unary calls and streams. */
+/**
+ * Decodes a request, or throws a `GrpcError` that starts with `errorPrefix`. etcd uses different
+ * prefixes for unary calls and streams.
+ */
 function decodeRequest(request: AnyRpc['request'], bytes: Buffer, errorPrefix: string): object {
   try {
     return request.decode(bytes);

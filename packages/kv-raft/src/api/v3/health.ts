@@ -17,7 +17,7 @@ export class Health {
 
   constructor(member: V3Member) {
     this.#member = member;
-    // A member that responds at all can read its local state.
+    // This check always passes, because a member that can respond can also read its local state.
     const localRead = ['serializable_read', () => undefined] as const;
     const noCorruption = (): void => {
       if (member.machine.alarms.has(alarmKind.corrupt)) throw new Error('alarm activated: CORRUPT');
@@ -39,7 +39,7 @@ export class Health {
     ]);
   }
 
-  /** Returns undefined if the path is not a health check. */
+  /** Runs the health check at `path`. Returns undefined if there is no such check. */
   handle(path: string, query: string): Promise<HealthResult> | undefined {
     const params = new URLSearchParams(query);
     const excluded = params.getAll('exclude');
@@ -67,7 +67,7 @@ export class Health {
     return { isHealthy, body: JSON.stringify({ health: String(isHealthy), reason }) };
   }
 
-  /** Returns '' if the member is healthy. */
+  /** Returns the reason why the member is unhealthy, or '' if it is healthy. */
   async #findProblem(excluded: readonly string[], isSerializable: boolean): Promise<string> {
     const { machine, backend } = this.#member;
     for (const { alarm } of machine.alarms.all) {
@@ -75,7 +75,8 @@ export class Health {
       if (!excluded.includes(name)) return `ALARM ${name}`;
     }
     if (isSerializable) return '';
-    // etcd serves no requests until the member is published to the cluster.
+    // Report unhealthy until the member has published its name and client URLs, because etcd serves
+    // no requests before that.
     if (backend.raft.leaderId === undefined || !backend.isPublished) return 'RAFT NO LEADER';
     try {
       await this.#member.catchUp();

@@ -17,7 +17,7 @@ import type { Scheduler } from './machine/scheduler.js';
 
 const failureHeaders = { 'Content-Type': 'application/json' };
 const headers = { ...failureHeaders, 'Grpc-Metadata-Content-Type': 'application/grpc' };
-/** Go's server sends a Content-Length for bodies up to this size, and chunks larger ones. */
+/** Like Go's server, send a Content-Length for bodies up to this size, and use chunked encoding for larger ones. */
 const unchunkedBytesMax = 2048;
 
 export function writeOkHead(response: ServerResponse): void {

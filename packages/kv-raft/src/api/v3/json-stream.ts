@@ -39,7 +39,7 @@ export class JsonStream implements StreamClient<object> {
 
   end(): void {
     this.#end(() => {
-      // A stream without messages has no Content-Type.
+      // If the stream has sent no message, the headers go out here, without a Content-Type.
       this.#response.flushHeaders();
       this.#response.end();
     });
@@ -53,12 +53,12 @@ export class JsonStream implements StreamClient<object> {
     });
   }
 
-  /** The head is sent with the first message. */
+  /** Writes the response headers before the first message. */
   #ensureHead(): void {
     if (!this.#response.headersSent) writeOkHead(this.#response);
   }
 
-  /** Runs `run` after the queued messages, unless the response has already ended by then. */
+  /** Calls `finish` after the queued messages are sent, unless the response has ended by then. */
   #end(run: () => void): void {
     this.#outbox.end(() => {
       if (!this.#response.writableEnded) run();

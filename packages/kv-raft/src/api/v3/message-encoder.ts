@@ -1,5 +1,5 @@
-// Encodes v3 responses as protobuf. A large response is measured incrementally, interleaved with
-// other work, and encoded as it is sent.
+// Encodes v3 responses as protobuf. For a large response, the size is computed in steps that let
+// other work run, and the bytes are generated as they are sent.
 import { rpcs } from '@corral/etcd3';
 import type { LongMessage, MessageType, Sparse, WatchResponse } from '@corral/etcd3';
 import type { Scheduler } from './machine/scheduler.js';
@@ -20,7 +20,7 @@ export class MessageEncoder {
     this.#scheduler = scheduler;
   }
 
-  /** `client` is the caller that waits for the response. */
+  /** Encodes a response for `client`. A large one is returned as a promise. */
   encode<Message extends object>(
     type: MessageType<Message>,
     message: Sparse<Message>,
@@ -31,8 +31,8 @@ export class MessageEncoder {
   }
 
   /**
-   * Watchers with the same options share the events of a revision, which are encoded only once
-   * unless they are large.
+   * Encodes a watch response. Watchers with the same options share one array of events, so its
+   * encoding is cached unless it is large.
    */
   encodeWatchResponse(response: Sparse<WatchResponse>): Encoded | Promise<Encoded> {
     const { header, watchId = 0, events, fragment } = response;

@@ -41,7 +41,7 @@ export class Outbox<Message> {
     canContinue
       .then((isWritable) => this.#flushQueue(isWritable))
       .catch((error: unknown) => {
-        // `onError` ends the stream, and that must not wait for the queue.
+        // Drop the queued messages, so that `onError` can end the stream immediately.
         this.#isBusy = false;
         this.#queue.length = 0;
         this.#onError(error);
@@ -49,7 +49,10 @@ export class Outbox<Message> {
     return false;
   }
 
-  /** Runs `end` after all queued messages. If it is called again meanwhile, the first callback wins. */
+  /**
+   * Calls `callback` once all queued messages are sent. If a callback is already waiting, the new
+   * one is ignored.
+   */
   end(end: () => void): void {
     if (this.#isBusy) this.#onEnd ??= end;
     else end();

@@ -30,7 +30,7 @@ export class V3RootGate implements RootGate {
     const hash = currentHash();
     const verdict = await this.#passwords.verify(credentials, hash, sender.address);
     if (verdict === 'busy') return 'busy';
-    // The password may have changed during the comparison.
+    // Check the hash again, because the password may have changed while it was being verified.
     return verdict === 'right' && currentHash() === hash
       ? this.#decide(credentials.name)
       : 'refused';

@@ -48,7 +48,7 @@ export function renderStoreMetrics(member: V3Member, watches: WatchStats): strin
   ];
 }
 
-/** `enabled` holds the feature names as given on the command line. */
+/** Renders one gauge per feature gate. `enabled` holds the names of the enabled ones, as on the command line. */
 export function renderFeatures(enabled: ReadonlySet<string>): string[] {
   const samples = features.map(({ name, stage }) => {
     const labels = `name="${name}",stage="${stage.toUpperCase()}"`;

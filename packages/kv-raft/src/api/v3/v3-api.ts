@@ -45,11 +45,11 @@ const grpcOverheadBytes = 512 * 1024;
 export type V3ApiOptions = {
   readonly backend: Backend;
   readonly machine: V3Machine;
-  /** Undefined if simple tokens are used instead of JWTs. */
+  /** Issues and verifies JWTs. Undefined if simple tokens are used instead. */
   readonly webTokens: WebTokens | undefined;
   readonly settings: V3Settings;
   readonly electionMs: number;
-  /** May be shared. Its owner is responsible for closing it. */
+  /** The password hasher. The API does not close it, because it may be shared. */
   readonly hasher: PasswordHasher;
   readonly clock: Clock;
   readonly prng: Prng;
@@ -57,8 +57,8 @@ export type V3ApiOptions = {
 };
 
 /**
- * Creates the state machine and a factory for the API. The member needs the machine, and the API
- * needs the member.
+ * Creates the v3 state machine and a factory for the API. They are separate because the member is
+ * created in between: it needs the machine, and the API needs the member.
  */
 export function prepareV3(
   options: Omit<V3ApiOptions, 'backend' | 'machine' | 'webTokens'> &
@@ -164,8 +164,8 @@ export class V3Api implements V3Service {
       socket.destroy();
       return;
     }
-    // Only gRPC clients use HTTP/2 without TLS, so this handler is for TLS connections. Node's
-    // server accepts any duplex stream as a connection.
+    // Handles non-gRPC requests over HTTP/2, which only occur with TLS. Node's HTTP/1.1 server
+    // accepts any duplex stream as a connection.
     const http: HttpHandler = (request) =>
       forwardToHttp1(request, (connection) => void Reflect.apply(toNode, undefined, [connection]));
     // Over TLS, etcd uses Go's HTTP server, which does not limit the rate of pings.
@@ -201,7 +201,10 @@ export class V3Api implements V3Service {
     for (const connection of this.#connections) this.#closeConnection(connection);
   }
 
-  /** With etcd's failover, clients just lose their connections, as they do when etcd stops. */
+  /**
+   * In the 'etcd' failover mode, closes the connection abruptly, as etcd does when it stops.
+   * Otherwise drains it.
+   */
   #closeConnection(connection: GrpcConnection): void {
     if (this.#failover === 'etcd') connection.close();
     else void connection.drain();
@@ -212,9 +215,9 @@ export class V3Api implements V3Service {
 const hopByHopHeaders = new Set(['connection', 'keep-alive', 'transfer-encoding']);
 
 /**
- * Handles a non-gRPC request that arrived over HTTP/2, as curl sends them over TLS. It is forwarded
- * to Node's HTTP/1.1 server over an in-memory connection, so that both protocols have the same
- * routes. `connect` passes a connection to that server.
+ * Forwards a non-gRPC HTTP/2 request, such as curl sends over TLS, to Node's HTTP/1.1 server, so
+ * that both protocols have the same routes. `connect` passes an in-memory connection to that
+ * server.
  */
 async function forwardToHttp1(
   { method, path, authority, headers, body, signal }: HttpRequest,

@@ -21,7 +21,7 @@ export type Member = {
   readonly isLearner?: boolean;
 };
 
-/** Why a request got no result from the store. `E_RAFT_*` failures map to error code 300. */
+/** The reason why a request did not produce a result. The v2 API reports `E_RAFT_*` failures as error code 300. */
 export type RequestFailure =
   | 'E_RAFT_TIMEOUT'
   | 'E_RAFT_TIMEOUT_LEADER_FAILED'
@@ -29,7 +29,7 @@ export type RequestFailure =
   | 'E_RAFT_NO_LEADER'
   /** The request timed out before there was a leader to send it to. */
   | 'E_RAFT_NEVER_SENT'
-  /** This member is the leader, and is transferring leadership. */
+  /** The request was dropped because this member is transferring its leadership. */
   | 'E_RAFT_DROPPED'
   /** The leader changed while a read was in flight. */
   | 'E_RAFT_LEADER_CHANGED'
@@ -39,7 +39,7 @@ export type RequestFailure =
   | 'E_RAFT_CANCELLED'
   | 'E_RAFT_TOO_MANY_REQUESTS'
   | 'E_DISK_FULL'
-  /** The request is a v3 command, and some members do not support the v3 API. */
+  /** The request is a v3 command or a learner change, and some members are too old to support it. */
   | 'E_V3_MEMBERS';
 
 export type ProposalOutcome =
@@ -48,7 +48,7 @@ export type ProposalOutcome =
   | {
       readonly ok: false;
       readonly failure: RequestFailure;
-      /** Details of the failure: the members that lack v3 support. */
+      /** For `E_V3_MEMBERS`, names the members that lack v3 support. */
       readonly message?: string | undefined;
     };
 
@@ -132,11 +132,11 @@ export interface Backend {
   /** Whether this member receives the log without voting. */
   readonly isLearner: boolean;
   /**
-   * Whether the log found at startup has been applied. If no leader confirms the rest of that log
-   * within an election timeout, the part known to be committed is enough.
+   * Whether this member has applied the log that it recovered at startup. If no leader confirms the
+   * last entries within an election timeout, they are no longer waited for.
    */
   readonly caughtUp: boolean;
-  /** Whether this process has seen its name and client URLs in the cluster state. */
+  /** Whether this member has confirmed, since it started, that its name and client URLs are published. */
   readonly isPublished: boolean;
   /** Proposes a command. Resolves once it is applied on this member, or with a failure after the timeout. */
   write(command: Command): Promise<WriteOutcome>;
@@ -149,7 +149,7 @@ export interface Backend {
   readBarrier(): Promise<
     { readonly ok: true } | { readonly ok: false; readonly failure: RequestFailure }
   >;
-  /** Like `readBarrier`, for the v3 API, whose reads fail differently in etcd. */
+  /** Like `readBarrier`, but for the v3 API. etcd handles leader loss differently for v2 and v3 reads. */
   readBarrierV3(): ReturnType<Backend['readBarrier']>;
   /** Returns the members, sorted by numeric ID. */
   members(): readonly Member[];

@@ -26,9 +26,9 @@ export function clusterId(memberIds: readonly NodeId[]): string {
 }
 
 /**
- * Computes the ID of a cluster that starts with existing data. Members that start with different
- * data can never agree on a state, so they get different cluster IDs. The ID also differs from that
- * of the cluster that the data came from.
+ * Computes the ID of a cluster that starts with existing data. The data is part of the hash, so
+ * that members cannot connect if they started with different data or belong to the cluster that it
+ * came from. Their states would never converge.
  */
 export function clusterIdWithData(id: string, data: Iterable<Uint8Array>): string {
   const hash = createHash('sha1').update(id);

@@ -1,8 +1,14 @@
 // Fixed limits of a member, which no flag changes.
 
-/** A snapshot is due after this many bytes of entries, unless the last snapshot was larger. */
+/**
+ * The size of new log entries that triggers a snapshot. The threshold grows for large states: see
+ * `isSnapshotDue`.
+ */
 export const snapshotThresholdBytes = 64 * 1024 * 1024;
-/** A state up to this size is snapshotted every `--snapshot-count` entries, however small the entries are. */
+/**
+ * A state up to this size is cheap to save, so it gets a snapshot every `--snapshot-count` entries.
+ * A larger state may wait longer.
+ */
 export const smallSnapshotBytes = 4 * 1024 * 1024;
 /** The approximate memory that an entry uses in addition to its data. */
 export const entryOverheadBytes = 200;
@@ -10,8 +16,8 @@ export const entryOverheadBytes = 200;
 export const pendingBytesMax = 128 * 1024 * 1024;
 
 /**
- * The request timeout, which also applies while there is no leader. It matches etcd 2.3, so that a
- * request can outlast a slow start or an election.
+ * How long a request may wait, even while there is no leader. The value is etcd 2.3's, which is
+ * long enough to outlast a slow start or an election.
  */
 export function requestTimeoutMs(electionTimeoutMs: number): number {
   return 5_000 + 2 * electionTimeoutMs;

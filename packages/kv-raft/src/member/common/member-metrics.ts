@@ -1,6 +1,5 @@
-// The counters and histograms of a member, for /metrics. Each component of the server receives the
-// ones that it updates. The names are those of etcd 2.3 and, where it has the same metric, etcd
-// 3.4. (etcd 2.3 documentation, metrics.md)
+// The counters and histograms that a member serves at /metrics. They have the names of etcd 2.3,
+// and also those of etcd 3.4 where it has an equivalent. (etcd 2.3 documentation, metrics.md)
 import { Counter, DurationHistogram, exponentialBuckets } from '@corral/kit';
 
 /** 1 ms to 8 s, for disk operations and proposals. */
@@ -15,7 +14,10 @@ export class MemberMetrics {
     'etcd_disk_wal_fsync_duration_seconds',
   ).fromZero();
   readonly walBytes = new Counter('etcd_disk_wal_write_bytes_total').fromZero();
-  /** Time to save a local or received snapshot, from the first byte until its file name is synced. */
+  /**
+   * Time to save a local or received snapshot, from writing the first byte until the file is
+   * durable under its final name.
+   */
   readonly snapshotSaves = new DurationHistogram(
     slowBuckets,
     'etcd_snapshot_save_total_durations_seconds',
@@ -42,7 +44,7 @@ export class MemberMetrics {
   ).fromZero();
   /** ReadIndex requests that failed because the leader was lost. */
   readonly readsFailed = new Counter('etcd_server_read_indexes_failed_total').fromZero();
-  /** ReadIndex requests that timed out, plus duplicate responses. */
+  /** ReadIndex requests that timed out, or that were retried and got more than one response. */
   readonly readsSlow = new Counter('etcd_server_slow_read_indexes_total').fromZero();
   /** Heartbeats that the leader sent more than two intervals after the previous one. */
   readonly heartbeatsLate = new Counter('etcd_server_heartbeat_send_failures_total').fromZero();

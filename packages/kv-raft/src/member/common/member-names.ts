@@ -2,9 +2,8 @@
 import type { LogFields, LogLevel, Logger } from '@corral/kit';
 
 /**
- * For each log field that holds a member ID, adds a field with the member's name: `leader` gets
- * `leaderName`. `nameOf` returns '' or undefined for a member without a name, and for a value that
- * is not an ID.
+ * Wraps a logger so that each field with a member ID is followed by the member's name: `leader`
+ * gets `leaderName`. If `nameOf` returns '' or undefined for a value, no field is added.
  */
 export function withMemberNames(
   logger: Logger,

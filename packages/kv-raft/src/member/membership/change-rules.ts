@@ -21,7 +21,6 @@ export type MembersView = Pick<Members, 'get' | 'list' | 'removed'>;
 /** Provides the last log index and each peer's replication progress. */
 export type LogProgress = { status(): Pick<Status, 'progress' | 'lastIndex'> };
 
-/** etcd's default. */
 const defaultLearnersMax = 1;
 /** The fraction of the leader's log that a learner must have before it can be promoted. */
 const learnerReadyRatio = 0.9;
@@ -65,7 +64,10 @@ export function checkLearnerReady(
   return isReady ? undefined : learnerRejection('not-ready');
 }
 
-/** etcd's --strict-reconfig-check: enough started members must remain for a quorum. */
+/**
+ * The first part of etcd's --strict-reconfig-check: after the change, the members that have started
+ * must form a quorum.
+ */
 export function checkStartedQuorum(
   { id, kind }: RequestedChange,
   members: MembersView,
@@ -109,8 +111,8 @@ export function checkConnectedQuorum(
     memberId === self || (uptimeMs(memberId) ?? 0) > healthIntervalMs;
   const healthyCount = voters.filter((member) => isHealthy(member.id)).length;
   if (kind === 'add' || kind === 'addLearner') {
-    // A learner is checked like a voter, since it will become one. A single-member cluster may
-    // always add a second member.
+    // A learner is checked like a voter, since it is meant to become one. A single-member cluster
+    // may always add a second member.
     const quorum = Math.floor((voters.length + 1) / 2) + 1;
     if (voters.length === 1 || healthyCount >= quorum) return undefined;
     return unhealthyRejection(

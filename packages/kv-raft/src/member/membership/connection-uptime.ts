@@ -1,11 +1,14 @@
-// Tracks how long each peer has been connected, as etcd would see it. etcd's connections survive
-// for a while when the peer is paused or partitioned, whereas this member may close them sooner and
-// redial.
+// Tracks how long each peer has been connected, by etcd's standards. This member may drop and
+// redial the connection to a paused or partitioned peer, whereas etcd would keep it open for
+// minutes. Such a gap therefore does not reset the uptime.
 import type { Clock } from '@corral/kit';
 import type { NodeId } from '@corral/raft';
 import type { PeerDownReason } from '../../peer/transport.js';
 
-/** etcd's connections close after nine unanswered TCP keep-alive probes, sent 30 s apart. */
+/**
+ * How long an etcd connection survives a silent peer. TCP closes it after nine unanswered
+ * keep-alive probes, sent 30 s apart.
+ */
 export const silenceMsMax = 300_000;
 
 export class ConnectionUptime {
@@ -13,7 +16,7 @@ export class ConnectionUptime {
   readonly #graceMs: number;
   readonly #peers = new Map<NodeId, { readonly since: number; silentSince: number }>();
 
-  /** `silenceMs` is how long a peer has already been silent when the transport reports it as silent. */
+  /** `silenceMs` is the transport's silence timeout, which has already elapsed when it reports a peer as silent. */
   constructor(clock: Clock, silenceMs: number) {
     this.#clock = clock;
     this.#graceMs = silenceMsMax - silenceMs;
@@ -30,7 +33,7 @@ export class ConnectionUptime {
     else if (peer !== undefined) peer.silentSince = Math.min(peer.silentSince, this.#clock.now());
   }
 
-  /** Returns undefined if the peer is not connected. */
+  /** Returns how long the peer has been connected, or undefined if it is disconnected. */
   uptimeMs(id: NodeId): number | undefined {
     const peer = this.#findConnection(id);
     return peer && this.#clock.now() - peer.since;

@@ -1,8 +1,10 @@
-// Decides when the log may contain entries that older versions do not support: v3 commands and
-// learners. A member that receives an unsupported entry stops permanently. Each member publishes
-// its entry level, and reports it again on every connection, because it may have been restarted
-// with another version. The first such entry is irreversible: older members are rejected from then
-// on.
+// Keeps v3 commands and learners out of the log until all members support them, because a member
+// stops permanently when it receives an entry that it does not understand.
+//
+// An entry level is a number that says which kinds of entries a member supports. Each member
+// publishes its level, and also reports it on every connection, since it may have been restarted
+// with another version. Once the log contains an entry of a level, members below that level are
+// rejected permanently.
 import type { Logger } from '@corral/kit';
 import type { Entry, NodeId } from '@corral/raft';
 import type { Applier } from '../state/applier.js';
@@ -17,11 +19,17 @@ export type FeatureGateOptions = {
   /** Returns this member's current term. */
   readonly term: () => number;
   readonly logger: Logger;
-  /** Called once for each level reached. From then on, members with a lower level must not receive entries. */
+  /**
+   * Called whenever the cluster's required level rises. From then on, members below that level must
+   * not receive entries.
+   */
   readonly onLevel: (level: number) => void;
 };
 
-/** Other members recognize a rejected v3 command by the first of these prefixes. */
+/**
+ * The start of the error message for each unsupported level. Peers match the v3 prefix to recognize
+ * the rejection.
+ */
 const rejectionPrefixes = {
   [entryLevel.v3]: 'the v3 API begins when all members serve it; not yet: ',
   [entryLevel.learners]:
@@ -32,7 +40,7 @@ type GatedLevel = keyof typeof rejectionPrefixes;
 
 export class FeatureGate {
   readonly #options: FeatureGateOptions;
-  /** The level that each connected peer reported on its current connection. */
+  /** The entry level that each connected peer reported in its handshake. */
   readonly #reportedLevels = new Map<NodeId, number>();
   /** The level that every member must support, given the entries in the log and the applied state. */
   #requiredLevel: number = entryLevel.v2;
@@ -67,11 +75,15 @@ export class FeatureGate {
     this.#reportedLevels.delete(node);
   }
 
-  /** Returns the reason why a leader may not yet propose an entry of `level`, or undefined if it may. */
+  /**
+   * Returns an error message if some member does not support entries of `level`. The leader must
+   * not propose one then.
+   */
   checkClusterSupport(level: GatedLevel = entryLevel.v3): string | undefined {
     if (this.#requiredLevel >= level) return undefined;
     const { members, appliedTerm } = this.#options.applier;
-    // A new leader may not have applied what the members published under the previous leader.
+    // Members that have never started are ignored. But a new leader can only tell which those are
+    // once it has applied the entries of earlier terms.
     const isUpToDate = appliedTerm === this.#options.term();
     const hasStarted = (id: NodeId): boolean =>
       this.#reportedLevels.has(id) || members.capabilitiesOf(id) !== undefined;
@@ -91,7 +103,10 @@ export class FeatureGate {
     return memberLevel >= level;
   }
 
-  /** Formats the error for a follower's client when the leader `id` does not support the request. */
+  /**
+   * Formats the error that a follower returns to its client when the leader, `id`, is too old to
+   * support the request.
+   */
   formatRejection(id: NodeId, level: GatedLevel = entryLevel.v3): string {
     const member = this.#options.applier.members.get(id);
     return `${rejectionPrefixes[level]}${member === undefined ? id : formatMemberName(member)}`;

@@ -19,7 +19,7 @@ export class ForwardedChanges {
     this.#options = options;
   }
 
-  /** Returns false if the leader is not reachable. */
+  /** Forwards a change to the leader. Returns false if the leader is not reachable. */
   send(leader: NodeId, request: ChangeRequest): boolean {
     const { transport } = this.#options;
     if (!transport.connected(leader)) return false;
@@ -44,7 +44,7 @@ export class ForwardedChanges {
   }
 }
 
-/** Throws on any request that a Corral member would not send. */
+/** Validates a change request from a peer, and throws if it is malformed. */
 function readChangeRequest(parsed: unknown): ChangeRequest {
   const { kind, id, peerUrls, session, sequence } = (parsed ?? {}) as Partial<ChangeRequest>;
   const hasKind = kind !== undefined && changeKinds.includes(kind);

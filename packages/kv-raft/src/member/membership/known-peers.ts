@@ -1,5 +1,6 @@
-// Tracks the peers that a member connects to: the members in its log, the seed peers until the log
-// includes this member, and recently removed members. Also tracks which peers have started before.
+// Tracks the peers that a member connects to, and which of them have run before. The peers are the
+// members in its log and any recently removed members. A joining member also uses the seed peers
+// until its log contains its own addition.
 import type { Clock, Timer } from '@corral/kit';
 import type { Entry, NodeId } from '@corral/raft';
 import type { PeerAddress } from '../../peer/transport.js';
@@ -22,7 +23,7 @@ export type KnownPeersOptions = {
 
 export class KnownPeers {
   readonly #options: KnownPeersOptions;
-  /** Members that published their URLs in an entry that may not be applied yet. */
+  /** Members that have published their URLs in the log, whether or not that entry has been applied. */
   readonly #publishing = new Set<NodeId>();
   readonly #leaving = new Map<NodeId, Timer>();
 
@@ -31,9 +32,9 @@ export class KnownPeers {
   }
 
   /**
-   * Records the members that publish in `entries`, and returns true if any is new. This cannot wait
-   * until the entries are applied, which needs a leader, because a member that lost its data could
-   * vote in the meantime.
+   * Records the members that publish their URLs in `entries`, which shows that they have run
+   * before. Returns true if any is new. Runs before the entries are applied: applying needs a
+   * leader, and a member that lost its data must not vote in that election.
    */
   scanEntries(entries: readonly Entry[]): boolean {
     const sizeBefore = this.#publishing.size;
@@ -48,9 +49,9 @@ export class KnownPeers {
   list(): readonly PeerAddress[] {
     const { self, members, seeds } = this.#options;
     const isSelfInLog = members.get(self) !== undefined;
-    // Until the log includes this member, the membership in it is older than this member, and those
-    // members may be gone or have moved. Add the seeds, which also know whether this member has
-    // been removed since.
+    // A joining member first replays old membership entries, whose members may since have left or
+    // moved. So it also connects to the seed peers until it reaches its own addition. They can also
+    // tell it if it has been removed.
     const peers = [...members.list(), ...(isSelfInLog ? [] : seeds)];
     const peersById = new Map(
       peers.map(({ id, peerUrls }) => {

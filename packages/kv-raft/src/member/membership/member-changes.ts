@@ -1,9 +1,10 @@
 // Handles membership changes from request to response. Any member accepts a request if it is
-// connected to a quorum of the resulting cluster. The leader decides whether the change is safe,
-// one change at a time. The requesting member responds to its client once it has applied the
-// change.
-// A new member is only announced at first, and counts toward quorum once it connects. So a member
-// that never starts, for example because of a mistyped address, cannot block the cluster.
+// connected to a quorum of the resulting cluster. The leader validates and proposes one change at a
+// time. The member that accepted the request responds once it has applied the change.
+//
+// A new member is added in two steps. It is first only announced (listed, but without a vote), and
+// becomes a voter once it connects. So a member that never starts, for example because of a
+// mistyped address, cannot block the cluster.
 import type { Clock, Logger } from '@corral/kit';
 import type { MembershipChange, NodeId, RaftNode } from '@corral/raft';
 import { entryLevel } from '../../disk/entry-level.js';
@@ -31,13 +32,13 @@ type PendingChange = {
   readonly startedAt: number;
   readonly resolve: (outcome: MemberOutcome) => void;
   sent: boolean;
-  /** Whether a copy was sent to an earlier leader, which may have appended it. */
+  /** Whether the change was sent before, to a leader that may have appended it. */
   resent: boolean;
   /** The leader's rejection, held back until this member has applied the change that caused it. */
   deferredRejection: MemberRejection | undefined;
 };
 
-/** A change that the leader queues until the core can accept it. */
+/** A change that waits on the leader until the Raft core can accept it. */
 type QueuedChange = {
   readonly request: ChangeRequest;
   readonly reject: (rejection: MemberRejection) => void;
@@ -63,15 +64,15 @@ export type MemberChangesOptions = {
   /** Forwards a change to the leader. Returns false if the leader is not reachable. */
   readonly sendToLeader: (leader: NodeId, request: ChangeRequest) => boolean;
   readonly connected: (id: NodeId) => boolean;
-  /** How long a peer has been connected, as etcd would see it. */
+  /** How long a peer has been connected, or undefined if it is not. See `ConnectionUptime`. */
   readonly uptimeMs: (id: NodeId) => number | undefined;
 };
 
 const queuedChangesMax = 64;
 
 /**
- * The kind of log entry that starts each change. A new voter is first announced with `update`, and
- * a learner is promoted with `add`.
+ * Maps each requested change to the kind of Raft entry that it proposes. Adding a voter starts with
+ * `update`, which only announces the member. Promoting a learner is an `add`.
  */
 const entryKinds: Readonly<Record<ChangeKind, MembershipChange['kind']>> = {
   add: 'update',
@@ -97,8 +98,8 @@ export class MemberChanges {
     const { members, session, takeSequence, clock, schedule } = this.#options;
     const sequence = takeSequence();
     const request: ChangeRequest = { ...change, session, sequence };
-    // Removal is permanent, so it can be checked locally. The leader validates the rest, because
-    // this member may not have applied a recent change yet.
+    // A removed member never returns, so reject that case locally. The leader checks everything
+    // else against the member list, because the local list may be outdated.
     if (members.removed.has(change.id)) {
       return Promise.resolve({ ok: false, refusal: { kind: 'removed' } });
     }
@@ -151,7 +152,7 @@ export class MemberChanges {
     }
   }
 
-  /** Marks all pending changes to be sent again, after the leader changed. */
+  /** Marks all pending changes to be sent again, because the leader changed or became unreachable. */
   resend(): void {
     for (const pending of this.#pending.values()) {
       pending.resent ||= pending.sent;
@@ -178,7 +179,7 @@ export class MemberChanges {
       this.#promotingId = undefined;
       this.#options.metrics?.promotions.add();
     }
-    // The changes queued after this one can be validated now.
+    // The next queued change can now be validated against the new member list.
     if (this.#queued.length > 0) this.#options.schedule();
     const { session, sequence } = decodeChangeContext(change.context);
     const pending = session === this.#options.session ? this.#pending.get(sequence) : undefined;
@@ -222,10 +223,10 @@ export class MemberChanges {
   }
 
   /**
-   * Whether the rejection is caused by a change that this member has not applied yet. Such a
-   * rejection must wait, for two reasons. The client must not find a member here after being told
-   * that it is gone. And that change may be an earlier copy of this request, which has then
-   * succeeded.
+   * Whether the rejection is caused by a change that this member has not applied yet. If so, it is
+   * held back until then, for two reasons:
+   * - The client must not see a member in the list after being told that it was removed.
+   * - That change may be an earlier copy of this request, in which case the request succeeded.
    */
   #shouldDeferRejection({ request, resent }: PendingChange, rejection: MemberRejection): boolean {
     const { members } = this.#options;
@@ -279,8 +280,8 @@ export class MemberChanges {
   }
 
   /**
-   * As in etcd, each member checks its own connections, and "not enough started members" takes
-   * precedence over "unhealthy cluster".
+   * Rejects a change if too few members are connected to this one. As in etcd, "not enough started
+   * members" is reported in preference to "unhealthy cluster".
    */
   #checkHealth(change: RequestedChange): MemberRejection | undefined {
     const { self, uptimeMs, members, strict } = this.#options;
@@ -288,7 +289,7 @@ export class MemberChanges {
     return rejection && (checkStartedQuorum(change, members) ?? rejection);
   }
 
-  /** Turns announced members into voters once they are connected, one at a time. */
+  /** Makes newly added members voters once they have connected, one at a time. */
   #addConnectedVoters(): void {
     const { core, members, connected, logger } = this.#options;
     for (const { id: node, peerUrls } of members.list()) {

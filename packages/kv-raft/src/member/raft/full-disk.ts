@@ -9,7 +9,10 @@ export type FullDiskOptions = {
   readonly storage: Pick<Storage, 'onSpace'>;
   readonly logger: Logger;
   readonly host: Pick<RaftHost, 'isSaving'>;
-  /** Does nothing unless this member is the leader. Resolves when the attempt is over, even if it failed. */
+  /**
+   * Tries to transfer leadership, if this member is the leader. Resolves when the attempt is over,
+   * even if it failed.
+   */
   readonly transferLeadership: () => Promise<void>;
 };
 
@@ -33,9 +36,9 @@ export class FullDisk {
   }
 
   /**
-   * Retries the transfer, because this member may have become leader since the disk filled up, or
-   * no peer could take over. It only does so while a save is blocked. Otherwise leadership would
-   * rotate pointlessly when all disks are full.
+   * Retries the leadership transfer while the disk is full, because the last attempt may have
+   * failed or this member may have been elected since. It retries only while a write is blocked.
+   * Otherwise, if all disks were full, leadership would rotate forever.
    */
   tick(): void {
     if (this.#isFull && this.#options.host.isSaving) this.#startTransfer();

@@ -5,7 +5,10 @@ import type { Clock } from '@corral/kit';
 import type { NodeId, RaftNode } from '@corral/raft';
 import type { Transport } from '../../peer/transport.js';
 
-/** Does nothing unless this member is the leader. Resolves when another member is the leader, or on timeout. */
+/**
+ * If this member is the leader, picks a connected voter and transfers leadership to it. Resolves
+ * when another member is the leader, or on timeout.
+ */
 export async function transferLeadership(options: {
   readonly core: RaftNode;
   readonly transport: Pick<Transport, 'connected'>;
@@ -14,8 +17,8 @@ export async function transferLeadership(options: {
   readonly timeoutMs: number;
   readonly pollIntervalMs?: number;
   /**
-   * If set, the target is the longest-connected member, as in etcd. By default it is the member
-   * with the most complete log.
+   * When each peer connected. If set, the target is the longest-connected peer, as in etcd.
+   * Otherwise it is the peer with the most complete log.
    */
   readonly upSince?: ReadonlyMap<NodeId, number> | undefined;
 }): Promise<void> {
@@ -30,8 +33,8 @@ export async function transferLeadership(options: {
 }
 
 /**
- * Resolves to true once another member is the leader, and to false if this member is not the leader
- * or the transfer times out.
+ * Transfers leadership to `member`. Resolves to true once another member is the leader, and to
+ * false if this member is not the leader or the transfer times out.
  */
 export async function transferLeadershipTo(
   member: NodeId,

@@ -1,5 +1,5 @@
-// Tracks the current leader, when it was elected, and how long there has been none. Used for
-// timeouts, statistics and the early campaign.
+// Tracks the current leader, when it was elected, and how long the cluster has been without one.
+// Used to explain timeouts, for statistics, and to speed up the first election.
 import type { Clock, Logger } from '@corral/kit';
 import type { NodeId, SoftState } from '@corral/raft';
 import { compareIds } from '../common/ids.js';
@@ -30,14 +30,14 @@ export class Leadership {
     return this.changeCount > 0;
   }
 
-  /** Whether this leader and term are the ones that `record` saw last. */
+  /** Whether `record` has already been called with this leader and term. */
   isRecorded({ leader, term }: Pick<SoftState, 'leader' | 'term'>): boolean {
     return leader === this.#soft.leader && term === this.#soft.term;
   }
 
   /**
-   * Records the core's new soft state. Returns undefined if neither the leader nor the term
-   * changed. `lost` and `elected` can both be true.
+   * Records the core's new soft state, and returns whether a leader was lost, elected, or both.
+   * Returns undefined if neither the leader nor the term changed.
    */
   record(soft: SoftState): { readonly lost: boolean; readonly elected: boolean } | undefined {
     const previous = this.#soft;
@@ -71,9 +71,9 @@ export class Leadership {
 }
 
 /**
- * Lets a newly started cluster skip the election timeout. As soon as a quorum is connected, the
- * member with the lowest ID among them starts a pre-vote. The pre-vote is rejected if there is
- * already a live leader.
+ * Whether this member should campaign now, which saves a newly started cluster one election
+ * timeout. That is the case once a quorum is connected and this member has the lowest ID in it. The
+ * campaign starts with a pre-vote, so it cannot disrupt an existing leader.
  */
 export function shouldCampaignFirst(
   self: NodeId,

@@ -1,8 +1,9 @@
 // The loop that drives the Raft core: inputs -> step -> ready -> send, save, apply -> saved. It
 // only orders these effects, and does not interpret requests.
 //
-// Inputs only schedule an iteration. One iteration per event-loop pass then handles all of them, so
-// the proposals of a pass are sent as one append and share one disk sync.
+// Inputs are not handled immediately. They schedule one run of the loop at the end of the
+// event-loop iteration, so proposals that arrive together share one append message and one disk
+// sync.
 import { errorMessage } from '@corral/kit';
 import type { Clock, Logger, Timer } from '@corral/kit';
 import type {
@@ -22,11 +23,11 @@ import type { Snapshotter } from './snapshotter.js';
 import type { Storage } from '../../disk/storage.js';
 import type { Transport } from '../../peer/transport.js';
 
-/** The host's callbacks into the rest of the server. They are called during an iteration, and must not throw. */
+/** Callbacks from the Raft loop to the rest of the server. They must not throw. */
 export interface HostListener {
-  /** The core has ticked, after all pending input was handled. An iteration follows. */
+  /** Called after each Raft tick, which waits for pending input. The loop runs right afterward. */
   onTick(): void;
-  /** An iteration is about to start. Submit the batched proposals and reads now. */
+  /** Called before each iteration of the loop, so that the listener can submit its batched proposals and reads. */
   beforeTurn(): void;
   /** Reports new log entries, before they are saved or sent. */
   onNewEntries(entries: readonly Entry[]): void;
@@ -64,14 +65,14 @@ export type RaftHostOptions = {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly tickMs: number;
-  /** Runs a function after the pending input (`setImmediate`, or the simulator's equivalent). */
+  /** Runs a function after pending I/O has been handled (`setImmediate`, or the simulator's equivalent). */
   readonly defer: (run: () => void) => void;
   readonly listener: HostListener;
 };
 
-/** The maximum number of Readys to handle before yielding to socket I/O. */
+/** The maximum number of `Ready` objects to handle before yielding to socket I/O. */
 const readysPerIterationMax = 32;
-/** How many bytes of entries to apply before yielding, which takes a few milliseconds. */
+/** How many bytes of entries to apply before yielding to the event loop. Applying them takes a few milliseconds. */
 const applyBudgetBytes = 256 * 1024;
 
 export class RaftHost {
@@ -79,13 +80,13 @@ export class RaftHost {
   readonly #saves: SaveQueue;
   #scheduled = false;
   #closed = false;
-  /** The snapshot that is being restored. A newer one supersedes it. */
+  /** Replaced if a newer snapshot arrives during the restore. */
   #restoring: SnapshotMeta | undefined;
   /** Committed entries, which wait here while a snapshot is being restored or a long command is running. */
   readonly #toApply: (readonly Entry[])[] = [];
   /** The index of the last committed membership change. */
   #lastChangeIndex = 0;
-  /** Whether a deferred callback will continue applying entries. */
+  /** Whether applying has yielded to the event loop, and is scheduled to resume. */
   #isApplyScheduled = false;
   /** How many bytes of entries to apply before yielding. Unlimited during startup. */
   #applyBudget = Infinity;
@@ -104,7 +105,10 @@ export class RaftHost {
     });
   }
 
-  /** Whether the core knows of a membership change or a snapshot that has not been applied yet. */
+  /**
+   * Whether the applied member list may be outdated, because a committed membership change or a
+   * snapshot has yet to be applied.
+   */
   get hasStaleMembership(): boolean {
     return (
       this.#restoring !== undefined || this.#lastChangeIndex > this.#options.applier.appliedIndex
@@ -116,7 +120,7 @@ export class RaftHost {
     return this.#restoring !== undefined;
   }
 
-  /** Whether a disk write is in flight. An iteration follows when it completes. */
+  /** Whether a disk write is in flight. The loop runs again when it completes. */
   get isSaving(): boolean {
     return this.#saves.isBusy;
   }
@@ -136,7 +140,7 @@ export class RaftHost {
     this.#tickTimer = clock.every(tickMs, () => defer(() => this.#onTick()));
   }
 
-  /** Schedules an iteration at the end of this event-loop pass. */
+  /** Schedules one run of the loop at the end of this event-loop iteration. */
   schedule(): void {
     if (this.#scheduled) return;
     this.#scheduled = true;
@@ -153,8 +157,8 @@ export class RaftHost {
   }
 
   /**
-   * Treats a chunk of a large message as a heartbeat, at most once per tick, so that a slow
-   * transfer is not mistaken for silence.
+   * Treats a chunk of a large message as a heartbeat, at most once per tick. Otherwise a peer on a
+   * slow link would appear to be down while it sends the message.
    */
   onChunkReceived(from: NodeId): void {
     const { core, self } = this.#options;
@@ -203,8 +207,8 @@ export class RaftHost {
   }
 
   /**
-   * Handles a Ready in the order that raft's ready.ts requires. Replies that must wait for the disk
-   * are queued with the save, and sent by `#onSaved`.
+   * Handles a `Ready` in the order that ready.ts in @corral/raft requires. Messages that must wait
+   * for the disk write are sent later, by `#onSaved`.
    */
   #handle(ready: Ready): void {
     const { listener } = this.#options;
@@ -217,7 +221,8 @@ export class RaftHost {
     if (change !== undefined) this.#lastChangeIndex = change.index;
     if (ready.committed.length > 0) this.#toApply.push(ready.committed);
     if (!this.#isApplyScheduled) this.#apply();
-    // The requester, on this member or another, waits until the read index is applied.
+    // Reads can be reported before their index is applied, because the requesting member waits for
+    // that itself.
     for (const read of ready.reads) listener.onRead(read.id, read.index);
     for (const read of ready.failedReads) listener.onReadFailed(read.id);
     if (ready.wake !== undefined) this.#setWake(ready.wake.afterMs, ready.wake.token);
@@ -238,7 +243,8 @@ export class RaftHost {
       const appliedIndex = applier.appliedIndex;
       for (const entry of committed.filter(({ index }) => index > appliedIndex)) {
         applier.apply(entry);
-        // During startup there is no other work to yield to.
+        // During startup (unlimited budget), finish a long command without yielding, since no other
+        // work is waiting.
         while (remainingBytes === Infinity && applier.isBusy) applier.continue();
         remainingBytes -= entryOverheadBytes + entry.data.length;
         if (remainingBytes > 0 && !applier.isBusy) continue;
@@ -251,8 +257,8 @@ export class RaftHost {
   }
 
   /**
-   * Yields between the steps of a long command or a long backlog of entries, so that messages and
-   * ticks are handled.
+   * Resumes applying in a later event-loop iteration, so that a long command or a large backlog
+   * does not delay messages and ticks.
    */
   #continueLater(): void {
     const { applier, defer, listener } = this.#options;
@@ -300,7 +306,8 @@ export class RaftHost {
     const chunks: Uint8Array[] = [];
     for await (const chunk of storage.readSnapshot(meta)) chunks.push(chunk);
     const bytes = chunks.reduce((sum, { length }) => sum + length, 0);
-    // A newer snapshot may arrive in the meantime. The waiting entries then follow that one.
+    // Abandon this restore if a newer snapshot arrives, because the queued entries then belong
+    // after the newer one.
     const isObsolete = (): boolean => this.#closed || this.#restoring !== meta;
     if (isObsolete()) return;
     const steps = applier.restoreInParts(meta, chunks);
@@ -317,7 +324,7 @@ export class RaftHost {
     this.schedule();
   }
 
-  /** Runs `run` unless the host is closed, and treats any exception as fatal. */
+  /** Runs the callback unless the host is closed, and treats any exception as fatal. */
   #guard(run: () => void): void {
     if (this.#closed) return;
     try {

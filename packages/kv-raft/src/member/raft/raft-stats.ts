@@ -7,9 +7,9 @@ import type { FollowerStats } from '../common/backend.js';
 import type { MemberMetrics } from '../common/member-metrics.js';
 
 const windowSize = 200;
-/** Older samples do not count toward the current rate. */
+/** Samples older than this do not count toward the current rate. */
 const windowMs = 10_000;
-/** etcd reports a minimum of 2^63 - 1 nanoseconds for a follower that has not replied yet. */
+/** The minimum latency that etcd reports for a follower that has not replied yet: 2^63 - 1 nanoseconds. */
 const noMinimumYet = 9_223_372_036_854_776_000;
 
 /** The leader's heartbeat interval, and the metric that counts late heartbeats. */
@@ -35,8 +35,8 @@ export class RaftStats {
   }
 
   /**
-   * Wraps `transport` to count the messages sent. Kept because it is a released API. The member
-   * itself calls `onSend`.
+   * Wraps `transport` to count the messages sent. Exists only for backward compatibility: the
+   * server calls `onSend` directly.
    */
   through(transport: Pick<Transport, 'send'>): Pick<Transport, 'send'> {
     return {
@@ -70,7 +70,8 @@ export class RaftStats {
   onReceive(message: Message): void {
     if (message.kind === 'append') this.received.add(appendBytes(message));
     if (message.kind !== 'appendReply') return;
-    // Track only peers that this member has sent to, because anyone can connect with any ID.
+    // Ignore replies from peers that were never sent an append. Anyone can connect with any ID, so
+    // the map could otherwise grow without bound.
     const follower = this.#followers.get(message.from);
     if (message.accepted) follower?.recordSuccess(message.index, this.#clock.now());
     else follower?.recordFailure();

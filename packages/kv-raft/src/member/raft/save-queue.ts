@@ -1,6 +1,7 @@
-// Group commit without a timer: everything that arrives while a batch is being synced forms the
-// next batch. A Ready that needs no sync completes with the outstanding batch. A change to the
-// commit index alone is saved with the next batch that must be written anyway.
+// Batches writes to the Raft log (group commit). There is no timer: everything that arrives while
+// one batch is being synced forms the next batch. A `Ready` that needs no sync completes together
+// with the pending batch. A new commit index causes no write of its own, and is saved with the next
+// batch.
 import type { Entry, HardState, Message, Ready } from '@corral/raft';
 import type { SaveBatch, Storage } from '../../disk/storage.js';
 
@@ -13,7 +14,7 @@ type Batch = {
 
 export type SaveQueueOptions = {
   readonly storage: Pick<Storage, 'save'>;
-  /** Called when everything up to Ready `number` is durable. `messages` may now be sent. */
+  /** Called when every `Ready` up to the given number is durable. Their `messages` may now be sent. */
   readonly onSaved: (number: number, messages: readonly Message[]) => void;
   readonly onFailure: (error: unknown) => void;
 };
@@ -22,8 +23,8 @@ export class SaveQueue {
   readonly #options: SaveQueueOptions;
   #next: Batch | undefined;
   /**
-   * Only one batch is in flight. A second one would be nearly empty, and later entries would have
-   * to wait for both.
+   * The batch that is being written. There is only one at a time, because a second one would be
+   * nearly empty, and later entries would have to wait for both.
    */
   #inFlight: Batch | undefined;
   #hardState: HardState | undefined;
@@ -76,7 +77,7 @@ export class SaveQueue {
     }, onFailure);
   }
 
-  /** Saves a commit index that no batch has included. Called periodically. */
+  /** Saves the commit index if it has changed and there is no batch to save it with. Called periodically. */
   flushIdle(): void {
     if (!this.#hardStateUnsaved || this.#next !== undefined || this.isBusy) return;
     this.#hardStateUnsaved = false;

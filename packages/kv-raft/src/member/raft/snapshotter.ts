@@ -27,7 +27,7 @@ export type SnapshotterOptions = {
   readonly snapshotCount: number;
   /** The maximum number of entries that the log retains after a snapshot. */
   readonly keptEntries: number;
-  /** Used to compact the log once a snapshot is durable. */
+  /** The Raft core, whose log is compacted once a snapshot is durable. */
   readonly core: Pick<RaftNode, 'compact' | 'tailStart'>;
   readonly onFailure: (error: unknown) => void;
 };
@@ -36,19 +36,19 @@ export type SnapshotterOptions = {
 const chunkBytes = 128 * 1024;
 
 /**
- * Whether enough has been applied since the last snapshot, of size `lastBytes`, to justify a new
- * one. A large state is not rewritten after every small change, or the store would slow down as it
- * grows.
+ * Whether the `entries` and `bytes` applied since the last snapshot justify a new one. The
+ * thresholds grow with the size of the last snapshot (`lastBytes`), or a large store would spend
+ * ever more time on snapshots.
  */
 export function isSnapshotDue(
   { entries, bytes, lastBytes }: { entries: number; bytes: number; lastBytes: number },
   snapshotCount: number,
 ): boolean {
-  // The log is kept in memory and read at every start, so large values may fill it up to half the
-  // size of the state.
+  // Limit the data in the log to half the size of the state, because the log is kept in memory and
+  // read at every start.
   if (bytes > Math.max(snapshotThresholdBytes, lastBytes / 2)) return true;
-  // Many small entries may fill it up to the full size, because a snapshot of many keys costs more
-  // than one with the same bytes in few keys.
+  // With the overhead per entry, the log may reach the full size of the state. Many small entries
+  // get this higher limit because a snapshot of many small keys is slower to take.
   if (bytes + entries * entryOverheadBytes > Math.max(snapshotThresholdBytes, lastBytes))
     return true;
   return entries > snapshotCount && (lastBytes <= smallSnapshotBytes || bytes > lastBytes / 2);
@@ -58,8 +58,8 @@ export class Snapshotter {
   readonly #options: SnapshotterOptions;
   #lastIndex: number;
   /**
-   * The applied index at which a snapshot last ran out of disk space. The next attempt counts
-   * entries from here.
+   * The applied index when a snapshot last failed for lack of disk space. The next attempt waits
+   * until enough entries have been applied after it.
    */
   #failedIndex = 0;
   #appliedBytesAtLastAttempt = 0;
@@ -144,7 +144,10 @@ export class Snapshotter {
     logger.info('saved snapshot', { index: meta.index, term: meta.term });
   }
 
-  /** If the disk is full, the log just keeps growing. Any other disk error is fatal. */
+  /**
+   * Handles a failed snapshot. A full disk only postpones it, and the log keeps growing. Any other
+   * error is fatal.
+   */
   #onError(error: unknown): void {
     const { applier, logger, onFailure } = this.#options;
     if (!(error instanceof NoSpaceError)) {

@@ -1,7 +1,7 @@
 // Linearizable reads as etcd serves them for the v3 API. Only one ReadIndex request is in flight at
-// a time, and the reads that arrive meanwhile share the next one. A request is retried until it
-// gets a response or the leader changes. A leader change fails its reads, and the queued reads
-// proceed. (etcd 3.4, etcdserver/v3_server.go, linearizableReadLoop)
+// a time, and the reads that arrive meanwhile share the next one. The request is retried until it
+// gets a response. If the leader changes first, its reads fail, and the queued reads get a new
+// request. (etcd 3.4, etcdserver/v3_server.go, linearizableReadLoop)
 import type { Clock } from '@corral/kit';
 import type { RequestFailure } from '../common/backend.js';
 import type { MemberMetrics } from '../common/member-metrics.js';
@@ -12,9 +12,9 @@ type ReadIndexRequest = {
   readonly round: number;
   readonly reads: readonly Resolve[];
   /**
-   * How many of `reads` fail if this request fails. When reads arrive together, etcd sends a
-   * request for the first one only, and the others wait for the next request. Here they share one
-   * request, which is cheaper.
+   * How many of `reads` fail with this request. The rest are queued again. When reads arrive
+   * together, etcd sends a request for only the first one, so only that one can fail. Here they
+   * share a request, which is cheaper, but fail as they would in etcd.
    */
   readonly failCount: number;
   readonly startedAt: number;
@@ -25,7 +25,10 @@ type ReadIndexRequest = {
 
 export type EtcdReadsOptions = {
   readonly clock: Clock;
-  /** Measured from when a ReadIndex request is first sent, so the reads queued after it can wait longer. */
+  /**
+   * The timeout of a ReadIndex request, from when it is first sent. Time that a read spends in the
+   * queue does not count.
+   */
   readonly timeoutMs: number;
   /** See `ReadBarrierOptions.nextRound`. */
   readonly nextRound: () => number;
@@ -41,7 +44,7 @@ export class EtcdReads implements ReadQueue {
   readonly #options: EtcdReadsOptions;
   #waiting: Resolve[] = [];
   #request: ReadIndexRequest | undefined;
-  /** The round of the last request that finished. */
+  /** The ID (`round`) of the last ReadIndex request that finished. */
   #lastRound: number | undefined;
 
   constructor(options: EtcdReadsOptions) {
@@ -71,7 +74,7 @@ export class EtcdReads implements ReadQueue {
   }
 
   confirm(round: number, index: number): void {
-    // A duplicate response means that the request was retried.
+    // A second response to a finished request means that the first was slow enough to cause a retry.
     if (this.#lastRound === round) this.#options.metrics?.readsSlow.add();
     if (this.#request?.round !== round) return;
     this.#request.index ??= index;
@@ -79,7 +82,8 @@ export class EtcdReads implements ReadQueue {
   }
 
   fail(): void {
-    // etcd does not report failed requests. `expire` retries the request later.
+    // Do nothing, because etcd is never told that a ReadIndex request failed. `expire` retries it
+    // later.
   }
 
   /** Called when there is a new leader, or the same leader in a later term. */

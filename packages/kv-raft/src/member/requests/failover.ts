@@ -13,15 +13,15 @@ import type { Failover } from '../../config/failover.js';
 import { isV3Command } from '../../disk/request-codec.js';
 
 export interface FailoverPolicy {
-  /** The leader was lost. `onLeaderElected` may follow immediately. */
+  /** Called when the leader is lost. `onLeaderElected` may follow immediately. */
   onLeaderLost(): void;
-  /** There is a new leader, or the same leader in a later term. */
+  /** Called when a leader is elected, even if it is the same member as in the previous term. */
   onLeaderElected(): void;
-  /** The connection to the leader was closed. */
+  /** Called when the connection to the leader closes. */
   onLeaderUnreachable(): void;
   /**
-   * Handles a proposal that the leader did not append. `isLocal` is true if this member is that
-   * leader. Returns true if the proposal will be sent to the current leader at the next tick.
+   * Decides whether to retry a proposal that the leader did not append. Returns true if it will be
+   * resent at the next tick. `isLocal` is true if this member is the leader that rejected it.
    */
   retryProposal(sequence: number, isLocal: boolean): boolean;
   /** Returns the failure to report for a proposal that timed out. */
@@ -35,7 +35,7 @@ export type FailoverDependencies = {
   readonly core: Pick<RaftNode, 'leader' | 'role' | 'voters'>;
   readonly electionTimeoutMs: number;
   readonly leadership: Pick<Leadership, 'changeCount' | 'leaderSince' | 'leaderlessSince'>;
-  /** The time at which each connected peer connected. */
+  /** When the current connection to each peer was established. */
   readonly upSince: ReadonlyMap<NodeId, number>;
   readonly proposals: Proposals;
   readonly changes: MemberChanges;
@@ -57,9 +57,9 @@ export function failoverTiming(failover: Failover, electionTimeoutMs: number): F
 }
 
 /**
- * How long a peer connection stays open without receiving anything. etcd's connections stay open
- * until the operating system closes them, so messages to a paused or partitioned member arrive
- * eventually. (rafthttp's timeouts have had no effect since etcd 3.5.)
+ * How long a peer connection stays open without receiving anything. etcd has no effective timeout
+ * since 3.5, and keeps a connection until the operating system closes it. So in the `etcd` mode,
+ * messages to a paused or partitioned member arrive eventually.
  */
 export function peerSilenceTimeoutMs(failover: Failover, electionTimeoutMs: number): number {
   return failover === 'quick' ? electionTimeoutMs : silenceMsMax;
@@ -113,14 +113,17 @@ export class QuickFailover implements FailoverPolicy {
 }
 
 /**
- * Sends each request to one leader, once. If that leader is lost, the client may wait until the
- * request times out, and the outcome is unknown, because a leader that comes back relays the
- * requests that it had received. (etcd 3.6, etcdserver/v3_server.go, rafthttp/peer.go)
+ * Sends each request only once, as etcd does. If the leader is lost, the client may wait until the
+ * request times out. The request may still be applied later, because the old leader relays it to
+ * the new one when it comes back. (etcd 3.6, etcdserver/v3_server.go, rafthttp/peer.go)
  */
 export class EtcdFailover implements FailoverPolicy {
   readonly #dependencies: FailoverDependencies;
   readonly #etcdReads: EtcdReads;
-  /** When this member last became leader. Only the new leader tells its clients that the previous leader failed. */
+  /**
+   * When this member last became leader. In etcd, only the new leader attributes timeouts to the
+   * failure of the old one.
+   */
   #electedAt: number | undefined;
 
   constructor(dependencies: FailoverDependencies, etcdReads: EtcdReads) {
@@ -131,7 +134,8 @@ export class EtcdFailover implements FailoverPolicy {
   onLeaderLost(): void {
     const { proposals, reads } = this.#dependencies;
     proposals.dropQueued();
-    // Proposals that the lost leader received may still be applied much later.
+    // Start a new session, so that the proposals that the lost leader received can still be applied
+    // much later.
     proposals.startSession();
     reads.dropAll();
   }
@@ -139,7 +143,7 @@ export class EtcdFailover implements FailoverPolicy {
   onLeaderElected(): void {
     const { core, clock, leadership } = this.#dependencies;
     if (core.role === 'leader') this.#electedAt = clock.now();
-    // The first election is not a leader change, because etcd does not serve clients before it.
+    // Do not fail reads on the first election, because etcd would not have accepted them before it.
     if (leadership.changeCount > 1) this.#etcdReads.onLeaderChanged();
   }
 
@@ -150,14 +154,15 @@ export class EtcdFailover implements FailoverPolicy {
   retryProposal(sequence: number, isLocal: boolean): boolean {
     const { proposals } = this.#dependencies;
     const data = proposals.dataOf(sequence);
-    // Only local v3 clients get an error. v2 clients and the clients of other members are not notified.
+    // As in etcd, only the leader's own v3 clients get an error. All other requests are left to
+    // time out.
     if (isLocal && data !== undefined && isV3Command(data))
       proposals.reject(sequence, 'E_RAFT_DROPPED');
     return false;
   }
 
   classifyProposalTimeout({ startedAt, sentAt, data }: PendingProposal): RequestFailure {
-    // The request never reached Raft.
+    // The proposal timed out before it could be sent to a leader.
     if (sentAt === undefined && isV3Command(data)) return 'E_RAFT_NEVER_SENT';
     return this.classifyReadTimeout(startedAt);
   }
@@ -169,8 +174,8 @@ export class EtcdFailover implements FailoverPolicy {
     }
     const { leader, role, voters } = core;
     if (leader === undefined) return 'E_RAFT_TIMEOUT';
-    // A leader must be connected to a quorum, counting itself. Any other member must be connected
-    // to the leader.
+    // Report a lost connection unless the required peers have been connected since the request
+    // started. A leader requires a quorum, counting itself. Any other member requires the leader.
     const peers = role === 'leader' ? [...voters] : [leader];
     const needed = role === 'leader' ? Math.floor(voters.size / 2) : 1;
     const connectedCount = peers.filter((id) => (upSince.get(id) ?? Infinity) < startedAt).length;

@@ -24,7 +24,10 @@ export class LeaderReads {
     this.#options = options;
   }
 
-  /** Asks the leader to confirm a round. Returns false if no leader can take the request. */
+  /**
+   * Requests a read index from the leader, which may be this member. `round` identifies the
+   * request. Returns false if no leader is available.
+   */
   requestReadIndex(round: number): boolean {
     const { core, transport } = this.#options;
     const { leader, role } = core;
@@ -35,17 +38,14 @@ export class LeaderReads {
   }
 
   /**
-   * Handles a request from a peer. The peer considers this member its leader, and the core relies
-   * on that (`askerConfirms`).
+   * Handles a ReadIndex request from a peer. A peer only sends one to the member that it considers
+   * the leader, so the core may count it toward the quorum (see `askerConfirms`).
    */
   onPeerRequest(from: NodeId, round: number): void {
     if (!this.#requestFromCore({ from, round })) this.#respond(from, round, undefined);
   }
 
-  /**
-   * Handles the core's result. `index` must be applied before the read is served, and is undefined
-   * if the request failed.
-   */
+  /** Handles the core's response to a ReadIndex request. `index` is undefined if the request failed. */
   onCoreResult(id: number, index: number | undefined): void {
     const request = this.#pending.get(id);
     if (request === undefined) return;

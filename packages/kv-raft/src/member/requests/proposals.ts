@@ -1,6 +1,6 @@
 // The pending proposals of this member's clients. A proposal stays here until its entry is applied
-// locally or it times out. failover.ts decides whether to propose it again when the leader is lost.
-// Its session and sequence number make a duplicate harmless.
+// locally or it times out. failover.ts decides whether to resend it when the leader is lost.
+// Resending is safe, because duplicates are detected by session and sequence number.
 import type { Clock } from '@corral/kit';
 import type { ProposalOutcome, RequestFailure } from '../common/backend.js';
 import type { MemberMetrics } from '../common/member-metrics.js';
@@ -21,7 +21,10 @@ type TrackedProposal = PendingProposal & {
   sentAt: number | undefined;
   /** How many times the proposal was sent to a leader. */
   attempts: number;
-  /** A snapshot replaced log entries after the proposal was sent, so it may have been applied without notice. */
+  /**
+   * Whether a snapshot was installed after the proposal was sent. The snapshot may include it, and
+   * no result would then be reported.
+   */
   mayBeInSnapshot: boolean;
 };
 
@@ -30,9 +33,11 @@ export type ProposalLimits = {
   /** How long a proposal waits for a response before it is resent to the leader. Infinity disables resending. */
   readonly resendMs: number;
   /**
-   * As in etcd, other members may relay a proposal even after this member is removed. Also, a
-   * proposal past its deadline times out even if its result arrives before `expire` runs, which
-   * happens when the process was paused.
+   * Enables two behaviors of etcd:
+   * - A proposal that was already sent may be applied after this member is removed, because other
+   *   members relay it.
+   * - A proposal past its deadline times out even if its result arrives before `expire` runs, which
+   *   happens after the process was paused.
    */
   readonly emulatesEtcd?: boolean;
   /** New proposals are rejected while the pending ones exceed this many bytes. */
@@ -73,8 +78,9 @@ export class Proposals {
   }
 
   /**
-   * Starts a new session, so that later proposals do not mark the earlier ones as finished. A
-   * proposal that timed out can then still be applied, however many others have completed since.
+   * Starts a new session for future proposals. Within a session, newer proposals tell the state
+   * machine to ignore older ones that are no longer pending. Switching sessions lets a proposal
+   * that timed out still be applied later.
    */
   startSession(): void {
     this.#session += 1;
@@ -140,7 +146,10 @@ export class Proposals {
     this.#queue = new Set(this.#pending.values());
   }
 
-  /** Drops the proposals that were queued for a lost leader. They are never sent, and time out. */
+  /**
+   * Empties the queue without sending anything, after the leader was lost. The proposals stay
+   * pending until they time out.
+   */
   dropQueued(): void {
     this.takeQueued();
   }
@@ -157,8 +166,8 @@ export class Proposals {
   }
 
   /**
-   * Handles a proposal that the leader has no capacity for. Only a first attempt is rejected,
-   * because after a resend the earlier copy may still be applied.
+   * Rejects a proposal because the leader is overloaded. A resent proposal is not rejected, because
+   * its earlier copy may still be applied.
    */
   rejectOverloaded(sequence: number): void {
     this.rejectIfFirstAttempt(sequence, 'E_RAFT_TOO_MANY_REQUESTS');
@@ -199,9 +208,9 @@ export class Proposals {
   }
 
   /**
-   * Called when this member has applied its own removal. No leader appends proposals from a member
-   * whose removal is in its log, and all earlier entries have been applied here. So the remaining
-   * proposals will never be applied, unless a snapshot included them or another member relays them.
+   * Fails all pending proposals, once this member has applied its own removal. No leader appends
+   * its proposals after the removal, so they are known to have failed. The outcome is unknown only
+   * if a snapshot may include a proposal, or another member may relay it.
    */
   onRemoved(): void {
     this.#isRemoved = true;
@@ -243,8 +252,8 @@ export class Proposals {
   }
 
   /**
-   * Reading the map's first key would be slow, because iteration skips every entry deleted since
-   * the map last grew.
+   * Returns the lowest pending sequence number. Reading the map's first key would be slower,
+   * because iteration has to skip every entry deleted since the map last grew.
    */
   #findLowestPending(): number {
     while (this.#lowestPending < this.#nextSequence - 1 && !this.#pending.has(this.#lowestPending))

@@ -1,6 +1,6 @@
-// Gets commands into the log: appends them if this member is the leader, and otherwise forwards
-// them to the leader. Commands are batched while the leader's log is being written, because one
-// message and one write per batch cost every member much less than one per command.
+// Submits commands to the Raft log: appends them if this member is the leader, and otherwise
+// forwards them to the leader. Commands are batched while the leader's log is being written,
+// because one message and one write per batch are much cheaper than one per command.
 import type { NodeId, RaftNode } from '@corral/raft';
 import { RequestCodecError, isV3Command, readRequestId } from '../../disk/request-codec.js';
 import type { Proposals } from './proposals.js';
@@ -18,13 +18,13 @@ export type ProposerOptions = {
   /** Whether a disk write is in flight. The host loop runs again when it completes. */
   readonly isSaving: () => boolean;
   /**
-   * Whether a non-leader relays commands from peers to the leader. If false, it rejects them, and
-   * the peers retry.
+   * What a non-leader does with commands from peers. If true, it relays them to the leader. If
+   * false, it rejects them, and the peers retry.
    */
   readonly relaysProposals: boolean;
   /**
-   * Handles a proposal that was not appended. `isLocal` is true if this member rejected it as
-   * leader. Returns true if it was queued for a retry.
+   * Decides whether to retry a proposal that the leader did not append, and returns true if it was
+   * queued again. `isLocal` is true if this member is that leader.
    */
   readonly retryProposal: (sequence: number, isLocal: boolean) => boolean;
 };
@@ -32,7 +32,7 @@ export type ProposerOptions = {
 type PeerCommands = {
   readonly from: NodeId;
   readonly commands: readonly Uint8Array[];
-  /** Whether `from` relayed the commands for a third member. */
+  /** Whether the commands come from another member's clients, and `from` only relayed them. */
   readonly isRelayed: boolean;
 };
 
@@ -61,16 +61,20 @@ export class Proposer {
   receive(from: NodeId, commands: readonly Uint8Array[], isRelayed = false): void {
     const { core, accepts, relaysProposals } = this.#options;
     if (!commands.every(accepts)) throw new RequestCodecError('E_REQUEST_BYTES', 'not a command');
-    // Drop the commands. Without a leader, the queue could grow without bound.
+    // Drop the commands if the queue is full. It could otherwise grow without bound while there is
+    // no leader.
     if (this.#receivedBytes > pendingBytesMax) return;
     this.#received.push({ from, commands, isRelayed });
-    // Pause, or two members that each consider the other the leader would relay the commands back
-    // and forth nonstop.
+    // The sender and this member each consider the other the leader. Pause until the next tick, or
+    // they would relay the commands back and forth in a tight loop.
     if (relaysProposals && from === core.leader) this.#isPaused = true;
     for (const { length } of commands) this.#receivedBytes += length;
   }
 
-  /** Appends the queued commands or forwards them to the leader, unless they should be batched further. */
+  /**
+   * Appends the queued commands, or forwards them to the leader. With `mayBatch`, they may instead
+   * wait for the current disk write to finish.
+   */
   flush(mayBatch = true): void {
     const { core, proposals } = this.#options;
     if (this.#isPaused) return;
@@ -91,18 +95,22 @@ export class Proposer {
       } else if (reason === 'too-much-uncommitted') {
         proposals.rejectOverloaded(id);
       } else if (retryProposal(id, isLocal)) {
-        // That member is no longer the leader. Do not retry before the next tick.
+        // The member that rejected the proposal is no longer the leader. Wait for the next tick
+        // before retrying.
         this.#isPaused = true;
       }
     }
   }
 
-  /** Ends a pause. Called on every tick, and when a new leader is known. */
+  /** Allows `flush` to send again after a pause. Called on every tick, and when a leader is elected. */
   resume(): void {
     this.#isPaused = false;
   }
 
-  /** As in etcd, a non-leader keeps the commands that it received until there is a leader, and then relays them. */
+  /**
+   * Appends the commands received from peers. With `relaysProposals`, a non-leader instead relays
+   * them as soon as it knows the leader, as etcd does.
+   */
   #flushReceived(): void {
     const { core, relaysProposals, transport } = this.#options;
     const { leader } = core;
@@ -122,9 +130,10 @@ export class Proposer {
   }
 
   /**
-   * Commands wait only while earlier ones are being written and are still uncommitted. So a hung
-   * disk does not block what the other members can commit without it, and the core can still reject
-   * excess commands however long the write takes.
+   * Whether to hold commands back for the next batch: only while a disk write is in flight and
+   * earlier commands are uncommitted. If this disk hangs, the other members still commit, so
+   * commands keep flowing. The size limit ensures that the core still sees an overload and rejects
+   * commands.
    */
   #shouldBatch(): boolean {
     const { core, isSaving } = this.#options;
@@ -162,8 +171,8 @@ export class Proposer {
     const { core, gate, transport } = this.#options;
     const requester = received?.from;
     const rejectedByReason = new Map<string, number[]>();
-    // Reject commands that would follow their sender's removal. The sender would never see them
-    // applied, and could not respond to its clients.
+    // Reject commands from a member whose removal is already in the log. It would never see them
+    // applied, so it could not respond to its clients.
     const isLeaving = requester !== undefined && core.isLeaving(requester);
     for (const data of commands) {
       let reason = isLeaving

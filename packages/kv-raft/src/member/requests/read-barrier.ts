@@ -1,12 +1,12 @@
-// Linearizable reads with ReadIndex (Raft thesis 6.4). Reads that arrive while a round is in flight
-// share the next round. A read is waiting (it has no round yet), in flight (its round has been
-// requested) or confirmed (the round's index is known, but may not be applied yet).
+// Linearizable reads with ReadIndex (Raft thesis 6.4). A round is one ReadIndex request, shared by
+// all the reads that were waiting when it was sent. A read is waiting (it has no round yet), in
+// flight, or confirmed (its index is known, but may not be applied yet).
 //
 // A follower sends its requests to the leader, which passes them to its core. A response is valid
 // however late it arrives, because the index was confirmed after the round started.
 //
-// In the `etcd` failover mode, only v2 quorum reads use this class, and v3 reads use etcd-reads.ts.
-// etcd puts v2 quorum reads in the log, so a read that was sent to a lost leader times out.
+// In the `etcd` failover mode, v3 reads use etcd-reads.ts instead. v2 quorum reads use this class
+// without retries, because etcd treats them like writes, which time out if the leader is lost.
 import type { Clock } from '@corral/kit';
 import type { RequestFailure } from '../common/backend.js';
 import type { MemberMetrics } from '../common/member-metrics.js';
@@ -15,21 +15,24 @@ export type ReadOutcome =
   | { readonly ok: true }
   | { readonly ok: false; readonly failure: RequestFailure };
 
-/** A queue of linearizable reads, which share ReadIndex rounds. */
+/** A queue of linearizable reads. Reads are batched into rounds, with one ReadIndex request per round. */
 export interface ReadQueue {
   /** Resolves when this member has applied everything that was acknowledged before the call. */
   wait(): Promise<ReadOutcome>;
-  /** Requests a round for all waiting reads, unless too many rounds are in flight. */
+  /** Sends one ReadIndex request for all waiting reads, unless too many are already in flight. */
   flush(): void;
-  /** Confirms a round, whose reads resolve once `index` is applied locally. Ignores the rounds of other queues. */
+  /**
+   * Handles a ReadIndex response. The reads of that round resolve once `index` is applied locally.
+   * Unknown rounds are ignored.
+   */
   confirm(round: number, index: number): void;
-  /** Reports that a round failed. */
+  /** Handles the failure of the ReadIndex request for `round`. */
   fail(round: number): void;
   /** Called when the applied index has advanced. */
   onApplied(): void;
   /**
-   * Retries overdue rounds, and fails the reads that have timed out. `classifyTimeout` chooses the
-   * failure from a read's start time.
+   * Retries overdue ReadIndex requests, and fails the reads that have timed out. `classifyTimeout`
+   * returns the error for a read that started at the given time.
    */
   expire(classifyTimeout: (startedAt: number) => RequestFailure): void;
   failAll(failure: RequestFailure): void;
@@ -42,14 +45,14 @@ type ConfirmedRound = { readonly index: number; reads: readonly PendingRead[] };
 export type ReadBarrierOptions = {
   readonly clock: Clock;
   readonly timeoutMs: number;
-  /** How long a round waits for a response before it is retried. Undefined disables retries. */
+  /** How long to wait for a ReadIndex response before retrying. Undefined disables retries. */
   readonly retryMs: number | undefined;
   /**
-   * Returns a round number that is unique even across restarts, so that a response to a previous
-   * process cannot confirm a round of this one.
+   * Returns the ID for a new ReadIndex request. IDs must be unique across restarts, so that a late
+   * response meant for the previous process is ignored.
    */
   readonly nextRound: () => number;
-  /** Sends the ReadIndex request for a round. Returns false if no leader can take it. */
+  /** Sends a ReadIndex request with the ID `round`. Returns false if no leader is available. */
   readonly requestReadIndex: (round: number) => boolean;
   readonly appliedIndex: () => number;
   readonly metrics?: Pick<MemberMetrics, 'readsSlow'> | undefined;
@@ -92,7 +95,10 @@ export class ReadBarrier implements ReadQueue {
     this.flush();
   }
 
-  /** The round's reads wait for the next round, or for their timeout if retries are disabled. */
+  /**
+   * Handles a failed ReadIndex request. Its reads are queued again, or left to time out if retries
+   * are disabled.
+   */
   fail(round: number): void {
     const inFlight = this.#inFlight.get(round);
     if (inFlight === undefined) return;
@@ -101,12 +107,12 @@ export class ReadBarrier implements ReadQueue {
     else this.#waiting = [...inFlight.reads, ...this.#waiting];
   }
 
-  /** Fails every in-flight round. Called when the leader is lost or changes. */
+  /** Treats every ReadIndex request in flight as failed. Called when the leader is lost or changes. */
   failAllRounds(): void {
     for (const round of [...this.#inFlight.keys()]) this.fail(round);
   }
 
-  /** Gives up on all unconfirmed reads, which were meant for a leader that is now lost. */
+  /** Leaves all unconfirmed reads to time out, because the leader that they were meant for is lost. */
   dropAll(): void {
     this.failAllRounds();
     this.#lost.push(...this.#waiting.splice(0));

@@ -1,6 +1,5 @@
-// The replicated state and its only writer, which applies committed entries and reports their
-// results. Applying depends only on the log, never on a clock or configuration, so all members
-// reach the same state.
+// Owns the replicated state. Applies committed entries to it, and reports their results. Applying
+// depends only on the log, never on a clock or configuration, so all members reach the same state.
 import type { Entry, MembershipChange, NodeId, SnapshotMeta } from '@corral/raft';
 import type { SnapshotInProgress, Store } from '@corral/store';
 import type { AuthState } from '../../auth/auth-state.js';
@@ -87,8 +86,8 @@ export class Applier {
   /** Whether `data` is a command that every member can apply. */
   accepts(data: Uint8Array): boolean {
     const machine = isV3Command(data) ? this.#v3 : this.#v2;
-    // Without a v3 state machine, accept the command here so that the feature gate rejects it with
-    // a message for the client.
+    // If this member has no v3 state machine, accept a well-formed v3 command anyway. The feature
+    // gate rejects it later, with an error message for the client.
     return machine?.accepts(data) ?? isValidRequest(data);
   }
 
@@ -123,7 +122,7 @@ export class Applier {
     this.#listener.onRequest(id, step.value);
   }
 
-  /** The log position and membership of a snapshot taken now. */
+  /** The index, term and membership that describe a snapshot of the current state. */
   get snapshotMeta(): SnapshotMeta {
     const meta = { index: this.#appliedIndex, term: this.#appliedTerm, voters: [...this.voters] };
     return this.learners.size === 0 ? meta : { ...meta, learners: [...this.learners] };
@@ -221,7 +220,7 @@ export class Applier {
   }
 }
 
-/** The remedy is the same whether the unsupported data is in a snapshot or in a log entry. */
+/** Creates the error for a snapshot or log entry with data that this version cannot apply. */
 function unsupportedDataError(problem: string): SnapshotContentError {
   return new SnapshotContentError(
     'E_SNAPSHOT_CONTENT',

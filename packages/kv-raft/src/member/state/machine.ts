@@ -1,11 +1,14 @@
-// The interface between the replicated log and its state machines. A member runs several in one
-// Raft group: the v2 store, which also holds members and users, and the v3 store. Each receives its
-// own kind of command in log order, and has its own section in snapshots.
+// The interface between the replicated log and its state machines. A member runs two in one Raft
+// group: the v2 store, which also holds members and users, and the v3 store. Each receives its own
+// kind of command in log order, and has its own section in snapshots.
 import type { Entry } from '@corral/raft';
 import type { SnapshotInProgress } from '@corral/store';
 import type { MachineTag } from '../../disk/state-snapshot.js';
 
-/** A command that would block the event loop. The host runs its steps (`parts`) between other work. */
+/**
+ * A command that is too slow to apply at once. It runs in steps (`parts`), and yields to the event
+ * loop between them.
+ */
 export class LongCommand {
   readonly parts: Generator<undefined, unknown>;
 
@@ -37,7 +40,10 @@ export interface Machine {
   apply(entry: Entry): unknown;
   /** Starts a consistent snapshot of the current state. It must not contain an empty chunk. */
   beginSnapshot(): SnapshotInProgress;
-  /** Replaces all content, or clears it if `chunks` is undefined. The state machine notifies its own listeners. */
+  /**
+   * Replaces the state with a snapshot, or clears it if `chunks` is undefined. The state machine
+   * must notify its own listeners.
+   */
   restore(chunks: Iterable<Uint8Array> | undefined): void;
   /**
    * Like `restore`, but yields between steps, for large states. The visible state changes

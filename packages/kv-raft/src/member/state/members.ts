@@ -31,7 +31,7 @@ export function decodeChangeContext(bytes: Uint8Array): ChangeContext {
   };
 }
 
-/** The store directory that has a subdirectory for each member. */
+/** The store directory that contains one subdirectory per member. */
 export const membersPath = `${clusterPrefix}/members`;
 const removedPath = `${clusterPrefix}/removed_members`;
 export const versionPath = `${clusterPrefix}/version`;
@@ -45,8 +45,8 @@ export function attributesPath(id: string): string {
 }
 
 /**
- * The entry level and version that a member publishes. A member that publishes neither is an etcd
- * 2.3 without the v3 API.
+ * What a member publishes about the features it supports. A member that publishes nothing is
+ * treated as etcd 2.3, without the v3 API.
  */
 export type Capabilities = { readonly level: number; readonly version: string };
 
@@ -62,7 +62,8 @@ export function publishCommand(member: {
   readonly capabilities: Capabilities;
 }): SetCommand {
   const { name, clientUrls, capabilities } = member;
-  // A v2-only member omits its capabilities, as releases without the v3 API do.
+  // A v2-only member omits its capabilities, so that it publishes the same value as releases
+  // without the v3 API.
   const extraAttributes = capabilities.level > entryLevel.v2 ? capabilities : {};
   const value = JSON.stringify({ name, clientURLs: clientUrls, ...extraAttributes });
   return permanentSet(attributesPath(member.id), value);
@@ -112,7 +113,10 @@ export class Members {
     return this.#capabilities.get(id)?.level ?? 0;
   }
 
-  /** Applies a committed membership entry to the store. An "update" may announce a new member. */
+  /**
+   * Applies a committed membership entry to the store. An "update" for an unknown ID lists a new
+   * member that cannot vote yet.
+   */
   applyChange(change: MembershipChange): void {
     const { peerUrls } = decodeChangeContext(change.context);
     const existing = this.#members.get(change.node);
@@ -122,8 +126,8 @@ export class Members {
     };
     switch (change.kind) {
       case 'add':
-        // An announced member already exists, possibly with newer URLs, so keep it. A learner is
-        // promoted.
+        // The member may already be listed by an earlier "update", possibly with newer URLs, so do
+        // not overwrite it. If it is a learner, promote it.
         if (existing === undefined) setAttributes(peerUrls, false);
         else if (existing.isLearner === true) setAttributes(existing.peerUrls, false);
         break;
@@ -159,7 +163,8 @@ export class Members {
     const removed = new Set(this.#children(removedPath).map((node) => baseName(node.key)));
     for (const node of this.#children(membersPath)) {
       const id = baseName(node.key);
-      // The log may contain a member's last publish command after its removal.
+      // Skip removed members. A publish command that is applied after the removal recreates the
+      // member's directory.
       if (!removed.has(id)) members.set(id, this.#read(id));
     }
     this.#members = members;

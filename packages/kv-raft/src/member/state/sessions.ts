@@ -7,6 +7,7 @@
 import type { RequestId } from '../../disk/request-codec.js';
 import type { SessionsData } from '../../disk/state-snapshot.js';
 
+/** Sequence numbers below `low` are finished and ignored. `applied` holds the applied ones from `low` up. */
 type Session = { low: number; readonly applied: Set<number>; lastIndex: number };
 
 /**

@@ -11,13 +11,13 @@ import { Members } from './members.js';
 import { defaultWatchHistory } from '../../config/limits.js';
 import { decodeRequest, isValidRequest } from '../../disk/request-codec.js';
 
-/** Removing this many nodes takes a few milliseconds. */
+/** How many expired nodes to remove before yielding to the event loop. Removing them takes a few milliseconds. */
 const expiriesPerStep = 1_000;
 
 export type V2MachineOptions = {
-  /** How many past events are kept for watches to start from. Defaults to 1,000, as in etcd. */
+  /** How many past events are kept so that a watch can start at an earlier index. Defaults to 1,000, as in etcd. */
   readonly historyMax?: number;
-  /** Runs a function after the pending input. Defaults to `setImmediate`. */
+  /** Runs a function after pending I/O has been handled. Defaults to `setImmediate`. */
   readonly defer?: (run: () => void) => void;
 };
 
@@ -49,7 +49,7 @@ export class V2Machine implements Machine {
     return isValidRequest(data);
   }
 
-  /** Barriers and expiries have no result. */
+  /** Applies a v2 request. Read barriers and key expiry produce no result. */
   apply(entry: Entry): CommandResult | LongCommand | undefined {
     const request = decodeRequest(entry.data);
     if (request.kind === 'barrier') return undefined;
@@ -93,8 +93,8 @@ export class V2Machine implements Machine {
   }
 
   /**
-   * Each expired node gets its own store index, so between two steps the store is in a valid state
-   * for one of those indexes.
+   * Removes the nodes that have expired by `now`, in several steps if there are many. Readers see a
+   * consistent store between steps, because each removal has its own store index.
    */
   #expire(now: number): LongCommand | undefined {
     const { store } = this;

@@ -54,7 +54,8 @@ it('compacts hourly with a two-hour retention, starting after two hours', async 
 
   await history.advanceMinutes(250);
 
-  // The revision is sampled every six minutes, and the oldest of 21 samples is compacted.
+  // The revision is sampled every six minutes, and each compaction goes up to the oldest of the 21
+  // retained samples.
   expect(history.compacted).toEqual([
     [120, 1],
     [180, 55],

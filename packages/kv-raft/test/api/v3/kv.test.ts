@@ -58,7 +58,8 @@ describe('the KV service', () => {
       Number((await get(member.url, '/v2/keys')).headers['x-raft-index']);
     const before = await fetchRaftIndex();
 
-    // The member may append an entry of its own meanwhile, so repeat the read.
+    // Read ten times, so that a log entry per read can be told apart from an unrelated entry that
+    // the member appends.
     for (let i = 0; i < 10; i += 1) {
       const read = await client.call('txn', { success: [{ requestRange: { key: 'none' } }] });
       expect(read).toMatchObject({ succeeded: true, responses: [{ responseRange: { count: 0 } }] });
@@ -110,7 +111,7 @@ describe('the KV service', () => {
 
     expect(v2Response).toMatchObject({ node: { value: '2' } });
     expect((await client.call('range', { key: '/both' })).kvs[0]?.modRevision).toBe(revision);
-    // A new cluster's version rises once its members have published theirs.
+    // Poll, because a new cluster decides its version only after all members have published theirs.
     await expect
       .poll(async () => (await get(member.url, '/version')).body)
       .toBe('{"etcdserver":"3.6.14","etcdcluster":"3.6.0","storage":"3.6.0"}');
@@ -130,7 +131,7 @@ describe('the client port', () => {
     const [response] = (await once(socket, 'data')) as [Buffer];
     socket.destroy();
 
-    // The type of the first frame: SETTINGS.
+    // Byte 3 of an HTTP/2 frame is its type, and 4 means SETTINGS.
     expect(response[3]).toBe(4);
   });
 

@@ -1,5 +1,4 @@
-// Large responses, which are encoded as they are sent: their content, and the effect of concurrent
-// writes.
+// Tests large responses, which are encoded as they are sent, including the effect of concurrent writes.
 import { rangeResponse, readJson } from '@corral/etcd3';
 import type { WatchResponse } from '@corral/etcd3';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -13,7 +12,7 @@ const keys = Array.from({ length: 6000 }, (_, i) => `l/${String(i).padStart(4, '
 const allKeys = { key: 'l/', rangeEnd: 'l0' };
 const value = 'v'.repeat(400);
 
-/** Uses two transactions, because one would exceed the request size limit. */
+/** Writes all keys. It takes two transactions, because one would exceed the request size limit. */
 async function putAll(): Promise<void> {
   for (const batch of [keys.slice(0, 3000), keys.slice(3000)]) {
     await client.call('txn', { success: batch.map((key) => ({ requestPut: { key, value } })) });

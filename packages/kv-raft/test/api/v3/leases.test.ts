@@ -1,4 +1,5 @@
-// Leases in a three-member cluster on a manual clock. No lease expires early, and none is overlooked.
+// Tests leases in a three-member cluster on a manual clock. No lease may expire early, and every
+// lease must expire eventually.
 import { seededPrng } from '@corral/kit';
 import { onTestFinished, describe, expect, it } from 'vitest';
 import { commandType, encodeNumbers } from '../../../src/api/v3/machine/commands.js';

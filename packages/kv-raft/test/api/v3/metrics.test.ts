@@ -1,4 +1,4 @@
-// The v3 metrics at /metrics, after a known number of calls.
+// Tests the v3 metrics at /metrics by making a known number of calls.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { get } from '../../support/exchange.js';
 import { sharedMember } from '../../support/member.js';
@@ -12,7 +12,10 @@ beforeAll(() => {
 });
 afterAll(() => client[Symbol.dispose]());
 
-/** Returns the samples of a metric family, keyed by what follows its name. Histogram buckets are omitted. */
+/**
+ * Fetches the samples whose name starts with `name`, keyed by the rest of the name and the labels.
+ * Histogram buckets are omitted.
+ */
 async function fetchSamples(name: string): Promise<Readonly<Record<string, number>>> {
   const { body } = await get(member.url, '/metrics');
   const lines = body.split('\n').filter((line) => line.startsWith(name) && !line.includes('le="'));

@@ -1,5 +1,5 @@
-// Permissions are checked against current state, so a lagging member does not admit a user who has
-// lost them.
+// Tests that permissions are checked against current state, so that a lagging member does not admit
+// a user who has lost them.
 import { compactionRequest, putRequest, rangeRequest, rpcs } from '@corral/etcd3';
 import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
@@ -69,7 +69,7 @@ describe('a user who has lost the root role', () => {
     'cannot change anything through a lagging member (auth enabled there: %s)',
     async (isEnabledLocally) => {
       const { stale, committed, removed } = createFixture();
-      // The member may not even know yet that auth is enabled.
+      // In the other case, the member lags so far that it has not seen auth being enabled.
       if (isEnabledLocally) stale.machine.auth.enable();
       committed.auth.enable();
       committed.auth.revokeRole('ann', 'root');

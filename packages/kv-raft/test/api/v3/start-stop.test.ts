@@ -1,4 +1,4 @@
-// Peers that connect during startup, and clients that stay connected during shutdown.
+// Tests peers that connect during startup, and clients that stay connected during shutdown.
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
@@ -65,7 +65,7 @@ it('stops promptly even if clients keep reconnecting', async () => {
   using first = new V3Client(url);
   await first.call('range', { key: 'a' });
 
-  // The test times out if the member waits for this grace period.
+  // The grace period is so long that the test times out if the member waits for it.
   await member.stop({ graceMs: 600_000 });
   isStopped = true;
 

@@ -132,7 +132,8 @@ describe('the check for enough started members', () => {
 });
 
 describe('the check for enough members connected for five seconds', () => {
-  // a1 receives the request. The last column is the uptime of each connected peer, in ms.
+  // Member a1 performs the check. The last column says how long each peer has been connected to it,
+  // in ms.
   it.each<readonly [...Row, Readonly<Record<string, number>>]>([
     ['a1', 'add', 'd4', undefined, {}],
     ['a1 b2', 'add', 'd4', undefined, { b2: 5_001 }],

@@ -1,10 +1,10 @@
-// Tests how long peers count as connected by etcd's rules.
+// Tests how long a peer counts as connected, which imitates etcd's long-lived connections.
 import { ManualClock } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { ConnectionUptime } from '../../../src/member/membership/connection-uptime.js';
 
 const silenceMs = 1_000;
-/** The rest of the five minutes for which etcd's connections survive, after `silenceMs`. */
+/** How much longer a silent peer counts as connected: etcd's five minutes, minus `silenceMs`. */
 const graceMs = 299_000;
 
 type Step = 'up' | 'refused' | 'lost' | 'silent' | number;

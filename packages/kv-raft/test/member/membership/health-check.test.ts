@@ -1,5 +1,5 @@
-// Tests etcd's connection health check for membership changes while some members are down. Runs on
-// a manual clock.
+// Tests etcd's rule that rejects a membership change if too few members are connected. Runs on a
+// manual clock.
 import { expect, it } from 'vitest';
 import type { MemberOutcome } from '../../../src/member/common/backend.js';
 import {
@@ -10,7 +10,7 @@ import {
 } from '../../support/test-cluster.js';
 import type { TestCluster, TestMember } from '../../support/test-cluster.js';
 
-/** Slightly more than etcd's health interval. */
+/** Slightly more than the five seconds for which a peer must be connected to count as healthy. */
 const healthIntervalMs = 5_100;
 
 type Change = (member: TestMember) => Promise<MemberOutcome>;

@@ -1,5 +1,5 @@
-// Tests learners on a manual clock: adding them, promoting them, and that they never count toward
-// quorum before that.
+// Tests adding and promoting learners, and that a learner does not count toward quorum. Runs on a
+// manual clock.
 import type { NodeId } from '@corral/raft';
 import { describe, expect, it } from 'vitest';
 import type { Member, MemberOutcome } from '../../../src/member/common/backend.js';

@@ -1,4 +1,4 @@
-// Tests that a member that restarts with an empty log stops. It must not vote, because it lacks
+// Tests that a member stops if it restarts with an empty log. It must not vote, because it has lost
 // entries that it acknowledged.
 import { expect, it } from 'vitest';
 import { memberEntry } from '../../support/entries.js';

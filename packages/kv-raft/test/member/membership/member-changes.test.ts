@@ -18,7 +18,7 @@ const url = (id: string): string => `http://${id}:2380`;
 const idExists: MemberRejection = { kind: 'id-exists' };
 const timedOut: MemberRejection = { kind: 'failed', failure: 'E_RAFT_TIMEOUT' };
 
-/** A cluster of a1 (the local member), b2 and optionally the learner l3. All have started. */
+/** Runs `MemberChanges` for member a1, in a cluster with b2 and optionally the learner l3. All have started. */
 class Fixture {
   readonly clock = new ManualClock();
   readonly log = new RecordingLog();

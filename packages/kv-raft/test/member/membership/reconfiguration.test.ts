@@ -101,8 +101,8 @@ describe('membership changes', () => {
     await waitUntilHealthy(cluster, leader);
     const add = (url: string): Promise<MemberOutcome> => leader.server.backend.addMember([url]);
 
-    // The followers' disks commit the change, but the leader applies it only after its own disk has
-    // caught up.
+    // Block the leader's disk. The followers still form a quorum and commit the change, but the
+    // leader cannot apply it until it has saved it.
     leader.storage.hold();
     const first = add('http://d4:2380');
     await runEventLoop();

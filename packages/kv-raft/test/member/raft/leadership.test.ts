@@ -1,4 +1,4 @@
-// Tests leader tracking, the early campaign, and the log lines about elections.
+// Tests leader tracking, the fast first election of a new cluster, and the log lines about elections.
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import type { NodeId, SoftState } from '@corral/raft';
 import { describe, expect, it } from 'vitest';

@@ -1,5 +1,5 @@
-// Tests how `RaftHost` carries out the core's Readys: in which order, and what it defers to the
-// next pass of the event loop.
+// Tests the order in which `RaftHost` handles the contents of a `Ready`, and what it defers to the
+// next event-loop iteration.
 import type { Message } from '@corral/raft';
 import { describe, expect, it } from 'vitest';
 import { entryOverheadBytes } from '../../../src/member/common/limits.js';

@@ -14,7 +14,7 @@ it('handles pending input before overdue ticks after a stall', async () => {
   onTestFinished(() => cluster.close());
   const leader = await cluster.leader();
 
-  // Simulate a continuous stream of input, during which no deferred callback runs.
+  // Hold back all deferred callbacks, as if the event loop were busy with a continuous stream of input.
   stalled = true;
   cluster.network.shouldDrop = () => true;
   await cluster.clock.advance(5_000);

@@ -10,7 +10,10 @@ import { entry } from '../../support/entries.js';
 
 const envelope = { from: 'a1', to: 'b2', term: 1 };
 
-/** Builds an append that counts as 100 bytes (64 + 13 + 23). Without `index`, it has no entry and counts as 64. */
+/**
+ * Builds an append message with one entry, which the statistics count as 100 bytes. Without
+ * `index`, it has no entry and counts as 64.
+ */
 function append(index?: number, to = 'b2'): Message {
   const entries = index === undefined ? [] : [entry(index, 1, 'x'.repeat(23))];
   return { kind: 'append', ...envelope, to, prevIndex: 0, prevTerm: 0, entries, commit: 0 };
@@ -55,7 +58,7 @@ it('counts a heartbeat as late after more than two intervals', async () => {
     recordLateCount();
   }
 
-  // Heartbeats from an earlier term as leader do not count.
+  // `reset` starts a new term as leader, so the gap since the last heartbeat does not count.
   stats.reset();
   await clock.advance(5_000);
   stats.onSend([heartbeat]);

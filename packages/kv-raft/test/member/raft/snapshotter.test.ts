@@ -82,7 +82,7 @@ it.each([
   expect(isSnapshotDue(applied, 10)).toBe(expected);
 });
 
-/** A fake state, storage and core that record their calls. A snapshot is due every three entries. */
+/** Runs a `Snapshotter` on fakes that record their calls in `lines`. A snapshot is due every three entries. */
 class Fixture {
   readonly lines: string[] = [];
   readonly log = new RecordingLog();
@@ -186,7 +186,8 @@ describe('Snapshotter', () => {
     expect(fixture.log.lines.map(({ message }) => message)).toEqual(
       Array(2).fill('saved snapshot'),
     );
-    // Each snapshot called `next` twice, for 5 ms each: once for its chunk, and once to find the end.
+    // Expect two snapshots and 20 ms in total. Each calls the fake `next` twice (its only chunk,
+    // then the end), at 5 ms per call.
     const metricLines = fixture.metrics.snapshotMaking.render().slice(-2);
     expect(metricLines.map((line) => line.split(' ')[1])).toEqual(['0.02', '2']);
   });

@@ -1,6 +1,5 @@
-// Tests both failover policies. In `etcd` mode, requests sent to a lost leader get no response, and
-// elections wait for their timeout. The tests of `quick` mode cover its retries, and the errors
-// that it reports on timeout.
+// Tests what happens to client requests when the leader is lost. In `etcd` mode, they are not
+// retried, and the election waits for its timeout. In `quick` mode, they are retried.
 import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import type { RequestFailure } from '../../../src/member/common/backend.js';
@@ -46,7 +45,7 @@ async function timed<T>(cluster: TestCluster, promise: Promise<T>): Promise<read
 describe('a write in etcd failover mode', () => {
   it('is lost with its leader, and only the new leader reports the leader failure', async () => {
     const { cluster, leader, followers } = await startFixture();
-    // The leader is still up, but receives no more proposals.
+    // Drop the forwarded writes while the leader is still running.
     cluster.network.shouldDrop = (message) => message.kind === 'propose';
     const pending = followers.map((member) => cluster.write(member, `sent-${member.id}`));
     await runEventLoop();
@@ -109,7 +108,8 @@ describe('a write in etcd failover mode', () => {
     const newLeader = await cluster.leader([leader.id]);
     const laterWrite = cluster.write(newLeader, 'later');
     const outcomes = await cluster.waitFor(pending);
-    // Later successful writes must not cause it to be discarded as a duplicate.
+    // Complete some later writes first. They must not cause the delayed writes to be discarded as
+    // duplicates.
     for (const member of followers) await cluster.waitFor(cluster.write(member, 'afterward'));
     cluster.network.stall([]);
     await cluster.until('the writes', () =>
@@ -160,7 +160,7 @@ describe('a write in etcd failover mode', () => {
 
   it('is dropped during a leadership transfer', async () => {
     const { cluster, leader, followers } = await startFixture();
-    // Keep the transfer pending by hiding it from the target.
+    // Drop the message that tells the target to campaign, so that the transfer stays in progress.
     cluster.network.shouldDrop = (message) => message.kind === 'timeoutNow';
     void leader.server.handOver(500);
     await runEventLoop();
@@ -300,7 +300,8 @@ describe('a restarted member', () => {
     const { server: restarted } = cluster.start('a1', storage);
     await runEventLoop();
 
-    // Without a known leader, a1 would campaign first. Drop all further heartbeats and appends.
+    // a1 has the lowest ID, so it would campaign as soon as a peer connects if it knew no leader.
+    // Drop heartbeats and appends, so that only the injected heartbeat tells it about one.
     cluster.network.shouldDrop = ({ kind }) => kind === 'heartbeat' || kind === 'append';
     cluster.network.isolate('a1', false);
     restarted.onMessage({

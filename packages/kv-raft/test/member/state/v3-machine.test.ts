@@ -133,8 +133,8 @@ describe('a cluster with a second state machine', () => {
     await waitForPublishedNames(cluster, leader);
     const [followerA, followerB] = await cluster.followers();
     expect(await cluster.waitFor(write(followerA, 3))).toEqual({ ok: true, answer: 3 });
-    // Drop the leader's appends to `followerA`, so that it resends the same commands to the next
-    // leader.
+    // Keep `followerA` from learning that its commands were committed, so that it resends them to
+    // the next leader.
     cluster.network.shouldDrop = (message, from, to) =>
       from === leader.id && to === followerA.id && message.kind === 'append';
     const pendingWrites = [write(followerA), write(followerA), write(followerB)];

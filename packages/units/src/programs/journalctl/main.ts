@@ -4,7 +4,7 @@ import { runJournalctl } from './run.js';
 
 const controller = new AbortController();
 process.once('SIGINT', () => controller.abort());
-// The reader has closed the pipe.
+// Exit quietly if the reader closes the pipe, as in `journalctl | head`.
 process.stdout.on('error', () => process.exit(0));
 
 const context = createProgramContext(process);

@@ -25,7 +25,7 @@ const options = {
   all: { ...boolean, short: 'a' },
 } as const;
 
-/** Returns the exit code. With --follow, runs until `signal` is aborted. */
+/** Runs journalctl and returns its exit code. With --follow, it runs until `signal` is aborted. */
 export function runJournalctl(
   args: readonly string[],
   context: ProgramContext,

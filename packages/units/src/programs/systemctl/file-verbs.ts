@@ -28,7 +28,7 @@ export const fileVerbs: Readonly<Record<string, Verb>> = {
 
 async function changeUnitFiles(
   verb: 'enable' | 'disable' | 'mask' | 'unmask',
-  /** The job to run with --now. */
+  /** The job to run afterward if --now is given. */
   command: 'start' | 'stop' | undefined,
   context: VerbContext,
 ): Promise<number> {
@@ -59,7 +59,7 @@ function formatLinkChange({ link, target }: LinkChange): string {
   return target === undefined ? `Removed "${link}".\n` : `Created symlink ${link} → ${target}.\n`;
 }
 
-/** Exits with 0 if any of the units is enabled or needs no enabling. */
+/** Implements `systemctl is-enabled`. Exits with 0 if at least one unit is enabled, static or indirect. */
 async function isEnabled(context: VerbContext): Promise<number> {
   const { control, options, stdout, stderr } = context;
   let isAnyEnabled = false;

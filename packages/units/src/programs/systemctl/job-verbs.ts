@@ -7,7 +7,7 @@ import type { VerbContext, Verb } from './options.js';
 
 const exitCodes = { failed: 1, notApplicable: 3, notFound: 5 } as const;
 
-/** systemctl's wording for each unit result. */
+/** Completes systemctl's message "Job for NAME failed because …" for each unit result. */
 const failureReasons: Readonly<Record<string, string>> = {
   'exit-code': 'the control process exited with error code',
   signal: 'a fatal signal was delivered to the control process',
@@ -68,7 +68,7 @@ async function runJob(command: string, name: string, context: VerbContext): Prom
   }
   const job = control.units.command(command, name);
   if (options['no-block'] === true) {
-    // The job continues after this program exits.
+    // With --no-block, do not wait for the job. It keeps running after this program exits.
     job.catch(() => undefined);
     await control.units.states([name]);
     return 0;

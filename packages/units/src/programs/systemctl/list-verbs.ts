@@ -51,7 +51,7 @@ async function listUnits(context: VerbContext): Promise<number> {
   return 0;
 }
 
-/** Sorts the timers by their next elapse. */
+/** Implements `systemctl list-timers`. The timer that elapses next is listed first. */
 async function listTimers(context: VerbContext): Promise<number> {
   const { control, options, stdout, clock, args } = context;
   const now = clock.wallTime();
@@ -92,7 +92,7 @@ async function listUnitFiles(context: VerbContext): Promise<number> {
   const files = (await control.files.list()).filter(
     ({ name, state }) => matchesFilters(name, context) && (states?.includes(state) ?? true),
   );
-  // Without a preset file, systemd enables everything.
+  // The PRESET column shows "enabled", which is systemd's default when there are no preset files.
   const rows = files.map(({ name, state }) => [
     name,
     state,
@@ -113,8 +113,8 @@ function matchesFilters(name: string, { args, options }: VerbContext): boolean {
 type Row = readonly string[];
 
 /**
- * Pads each column except the last to its longest cell. Returns false with --no-legend, when no
- * footer should follow.
+ * Prints rows in aligned columns. Returns whether the caller should print a footer, which is false
+ * with --no-legend.
  */
 function printTable({ options, stdout }: VerbContext, header: Row, body: readonly Row[]): boolean {
   const hasLegend = options['no-legend'] !== true;

@@ -2,7 +2,7 @@
 import { notOnNodeMessage, createProgramContext } from '../program.js';
 import { runSystemctl } from './run.js';
 
-// The reader has closed the pipe.
+// Exit quietly if the reader closes the pipe, as in `systemctl | head`.
 process.stdout.on('error', () => process.exit(0));
 
 const context = createProgramContext(process);

@@ -20,8 +20,8 @@ export const options = {
   'no-legend': boolean,
   'no-block': boolean,
   help: { ...boolean, short: 'h' },
-  // Ignored. There is no pager, user manager or password prompt. Lines are never truncated, and
-  // unit files are read at every start.
+  // Accepted but ignored. A node has no pager, user manager or password prompt. Output is never
+  // truncated, and unit files are reread at every start.
   'no-pager': boolean,
   full: { ...boolean, short: 'l' },
   system: boolean,
@@ -29,7 +29,7 @@ export const options = {
   'no-reload': boolean,
   'no-ask-password': boolean,
   'no-warn': boolean,
-  // Ignored. There are no logged-in users to notify, or to inhibit a reboot.
+  // Accepted but ignored. A node has no logged-in users who could be warned of a reboot or block it.
   'no-wall': boolean,
   'ignore-inhibitors': { ...boolean, short: 'i' },
 } as const;
@@ -40,17 +40,20 @@ export type VerbContext = ProgramContext & {
   readonly options: ParsedOptions<typeof options>;
 };
 
-/** Resolves with the exit code. */
+/** Implements one systemctl subcommand, and resolves with the exit code. */
 export type Verb = (context: VerbContext) => Promise<number>;
 
-/** Treats `a,b` like a repeated option. Returns undefined if the option was not given. */
+/**
+ * Flattens a list option, which may be repeated or comma-separated. Returns undefined if the option
+ * was not given.
+ */
 export function splitListOption(
   values: readonly string[] | undefined,
 ): readonly string[] | undefined {
   return values?.flatMap((value) => value.split(',')).filter((value) => value !== '');
 }
 
-/** Throws if no unit is named. */
+/** Returns the verb's arguments, and throws if there are none. */
 export function requireArgs({ args }: VerbContext): readonly string[] {
   if (args.length === 0) throw new Error('Too few arguments.');
   return args;

@@ -14,7 +14,10 @@ const powerVerbs: Readonly<Record<string, Verb>> = {
   halt: (context) => runPowerAction(context, () => context.control.power.turnOff()),
 };
 
-/** Rejects arguments, which would be either meant for the firmware or a mistake. */
+/**
+ * Runs reboot, poweroff or halt. Extra arguments are rejected, because they are either a mistake or
+ * meant for the firmware.
+ */
 async function runPowerAction({ args }: VerbContext, action: () => Promise<void>): Promise<number> {
   if (args.length > 0) throw new Error('Too many arguments.');
   await action();
@@ -37,7 +40,7 @@ const unsupportedVerbs = new Set(
   ).split(' '),
 );
 
-/** Returns the exit code. */
+/** Runs systemctl and returns its exit code. */
 export function runSystemctl(args: readonly string[], context: ProgramContext): Promise<number> {
   return runReportingErrors('systemctl', context, () => {
     const { values, positionals } = parseCommandLine(args, options);

@@ -142,7 +142,7 @@ async function show(context: VerbContext): Promise<number> {
   return 0;
 }
 
-/** The subset of systemd's unit properties that the supervisor knows. */
+/** Returns the properties that `systemctl show` prints. The supervisor tracks only a subset of systemd's. */
 function toProperties(
   unit: UnitStatus,
   fileState: string,

@@ -14,12 +14,12 @@ const minute = 60 * second;
 const hour = 60 * minute;
 const day = 24 * hour;
 
-/** For example, `637ms ago`, `1min 5s ago` or `2 days ago`. */
+/** Formats an elapsed time, such as `637ms ago`, `1min 5s ago` or `2 days ago`. */
 export function formatTimeAgo(ms: number): string {
   return `${formatDuration(ms)} ago`;
 }
 
-/** For example, `10h left`. */
+/** Formats a remaining time, such as `10h left`. */
 export function formatTimeLeft(ms: number): string {
   return `${formatDuration(ms)} left`;
 }

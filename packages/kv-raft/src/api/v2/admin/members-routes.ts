@@ -24,7 +24,7 @@ type MembersOptions = {
   readonly v3?: V3Routes | undefined;
 };
 
-/** `path` starts with /v2/members. */
+/** Handles a request whose path starts with /v2/members. */
 export async function handleMembers(
   { backend, gate, v3 }: MembersOptions,
   request: IncomingMessage,
@@ -68,12 +68,12 @@ export async function handleMembers(
 }
 
 /**
- * Waits for a read barrier, because a lagging member may not know yet that v3 auth is enabled.
- * Returns false after sending an error response.
+ * Waits until this member has caught up with the leader, because a lagging member may not know yet
+ * that v3 auth is enabled. On failure, sends an error response and returns false.
  */
 async function catchUp(backend: Backend, response: ServerResponse): Promise<boolean> {
   let outcome = await backend.readBarrierV3();
-  // Retry once, because in the v2 API a membership change survives a leader election.
+  // Retry once, because v2 clients do not expect a leader election to fail a membership change.
   if (!outcome.ok && outcome.failure === 'E_RAFT_LEADER_CHANGED') {
     outcome = await backend.readBarrierV3();
   }
@@ -118,13 +118,14 @@ function sendChangeResult(
   response.end();
 }
 
-/** Returns undefined after sending an error response. */
+/** Reads the peer URLs from the JSON body. If it is invalid, sends an error response and returns undefined. */
 async function readPeerUrls(
   backend: Backend,
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<readonly string[] | undefined> {
-  // As in etcd 3, the type is case-insensitive only if the header has a parameter.
+  // As in etcd 3, the media type is compared case-insensitively only if a parameter such as ";
+  // charset=utf-8" follows it.
   const header = request.headers['content-type'] ?? '';
   const semicolon = header.indexOf(';');
   const type = semicolon < 0 ? header : header.slice(0, semicolon).trim().toLowerCase();
@@ -211,7 +212,10 @@ function sendJson(response: ServerResponse, backend: Backend, status: number, bo
   sendText(response, status, headers, body);
 }
 
-/** Returns the member ID in hex without leading zeros, or undefined after sending an error response. */
+/**
+ * Parses a hexadecimal member ID and strips leading zeros. If it is invalid, sends an error
+ * response and returns undefined.
+ */
 function readId(backend: Backend, response: ServerResponse, text: string): string | undefined {
   if (text === '') {
     sendMethodNotAllowed(response, undefined, ['X-Etcd-Cluster-Id', backend.clusterId]);

@@ -1,6 +1,7 @@
-// Serves /debug/pprof/ (-enable-pprof) with Node's profiles, in the formats of Node's tools. The
-// paths are Go's, but its goroutine, thread and lock profiles have no counterpart. A heap snapshot
-// contains every key and value, so with auth enabled all paths require root (etcd does not check).
+// Serves Node's CPU profiles and heap snapshots under /debug/pprof/ (-enable-pprof). The paths
+// match Go's, but the formats are Node's, and there are no goroutine, thread or lock profiles.
+// A heap snapshot contains every key and value. So, unlike in etcd, all paths require root if auth
+// is enabled.
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { Session } from 'node:inspector/promises';
 import { pipeline } from 'node:stream/promises';

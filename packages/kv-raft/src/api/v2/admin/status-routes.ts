@@ -32,7 +32,7 @@ export type StatusOptions = {
 const healthTimeoutMs = 1_000;
 const jsonHeaders = ['Content-Type', 'application/json'];
 
-/** Returns false if `path` is not a status route. */
+/** Handles the request and returns true if `path` is a status route. Otherwise returns false. */
 export async function handleStatus(
   options: StatusOptions,
   request: IncomingMessage,
@@ -167,7 +167,8 @@ async function handleHealth(options: StatusOptions, response: ServerResponse): P
     .sleep(healthTimeoutMs, { signal: timer.signal })
     .then(() => false)
     .catch(() => false);
-  // etcd serves no requests until the member is published, so the member is not healthy before then.
+  // Report unhealthy until the member has published its name and client URLs to the cluster,
+  // because etcd serves no requests before that.
   const barrier = backend.readBarrier().then((outcome) => outcome.ok && backend.isPublished);
   const healthy = await Promise.race([barrier, timeout]);
   timer.abort();
@@ -199,7 +200,7 @@ async function renderDebugVars({ backend, commandLine }: StatusOptions): Promise
   return `{\n${lines.join(',\n')}\n}\n`;
 }
 
-/** Reads the limit from proc(5). Returns 0 if it is not available. */
+/** Reads the open file limit from /proc. Returns 0 if it is not available. */
 async function fileDescriptorLimit(): Promise<number> {
   const limits = await readFile('/proc/self/limits', 'utf8').catch(() => '');
   return Number(/^Max open files\s+(\d+)/m.exec(limits)?.[1] ?? 0);

@@ -14,7 +14,7 @@ export type RoleRequest = {
 /** Carries no message, because etcd reports all invalid bodies with the same one. */
 class InvalidBodyError extends Error {}
 
-/** Returns undefined if the body is not JSON or has the wrong shape. */
+/** Parses the body of a user request. Returns undefined if it is not JSON or has the wrong shape. */
 export function parseUserBody(text: string): UserRequest | undefined {
   return tryParse(() => {
     const fields = parseFields(JSON.parse(text));
@@ -28,7 +28,7 @@ export function parseUserBody(text: string): UserRequest | undefined {
   });
 }
 
-/** Returns undefined if the body is not JSON or has the wrong shape. */
+/** Parses the body of a role request. Returns undefined if it is not JSON or has the wrong shape. */
 export function parseRoleBody(text: string): RoleRequest | undefined {
   return tryParse(() => {
     const fields = parseFields(JSON.parse(text));

@@ -1,6 +1,6 @@
-// Changes users, roles and the auth-enabled flag. Updates use compare-and-swap, so that concurrent
-// changes are not lost (etcd overwrites them). Auth data is replicated through the Raft log like
-// any key.
+// Changes users and roles, and enables or disables v2 auth. Auth data is replicated through the
+// Raft log like any key. Updates use compare-and-swap, so that concurrent changes cannot overwrite
+// each other as they can in etcd.
 import type { Command } from '@corral/store';
 import type { Backend, RequestFailure } from '../../../member/common/backend.js';
 import {
@@ -35,7 +35,7 @@ export type UserRequest = {
   readonly revoke: readonly string[];
 };
 
-/** Limit on the attempts of an update that conflicts with concurrent changes. */
+/** Maximum number of attempts for an update that keeps conflicting with concurrent changes. */
 const attemptsMax = 16;
 
 /** The result of a write. `code` is the store's error code. */
@@ -53,7 +53,7 @@ export class AuthChanges {
     this.#passwords = passwords;
   }
 
-  /** Fails with 409 if the user already exists. */
+  /** Creates a user. Fails with status 409 if it already exists. */
   async createUser({ user, password, roles }: UserRequest): Promise<ChangeResult<User>> {
     if (password === '') return authError(400, `Cannot create user ${user} with an empty password`);
     const hash = await this.#hash(user, password);
@@ -109,7 +109,8 @@ export class AuthChanges {
       return authError(404, `User ${name} does not exist`);
     }
     if (root === undefined || !writeResult.ok) return toChangeResult(undefined, writeResult);
-    // If auth was enabled concurrently, restore root: without it, auth could never be disabled.
+    // Auth may have been enabled while root was being deleted. If so, restore root, because no
+    // other user could disable auth again.
     const secondBarrier = await this.#backend.readBarrier();
     if (!secondBarrier.ok) return secondBarrier;
     if (!this.#backend.auth.enabled) return toChangeResult(undefined, writeResult);
@@ -117,7 +118,7 @@ export class AuthChanges {
     return cannotDeleteRootUser;
   }
 
-  /** Fails with 409 if the role already exists. */
+  /** Creates a role. Fails with status 409 if it already exists. */
   async createRole(role: string, kv: Patterns): Promise<ChangeResult<Role>> {
     if (role === rootName) return cannotModifyRootRole;
     const newRole = { role, kv };
@@ -148,7 +149,10 @@ export class AuthChanges {
     return toChangeResult(undefined, writeResult);
   }
 
-  /** Requires a root user. Creates the guest role, with full access, if it does not exist. */
+  /**
+   * Enables auth, which requires that the root user exists. Creates the guest role with full access
+   * if it is missing.
+   */
   async enable(): Promise<ChangeResult<undefined>> {
     const barrier = await this.#backend.readBarrier();
     if (!barrier.ok) return barrier;
@@ -163,7 +167,7 @@ export class AuthChanges {
     }
     const enableResult = await this.#setEnabled('true', 'already enabled');
     if (!enableResult.ok) return enableResult;
-    // The root user may have been deleted concurrently.
+    // If root was deleted while auth was being enabled, disable auth again.
     const secondBarrier = await this.#backend.readBarrier();
     if (!secondBarrier.ok || auth.user(rootName) !== undefined) return enableResult;
     await this.#setEnabled('false', 'already disabled');
@@ -194,7 +198,7 @@ export class AuthChanges {
     return toChangeResult(undefined, writeResult);
   }
 
-  /** Reads, merges and writes, and retries if a concurrent change wins the compare-and-swap. */
+  /** Applies a change to a stored user or role with compare-and-swap, and retries on conflict. */
   async #update<T>(target: {
     readonly path: string;
     readonly read: () => Stored<T> | undefined;
@@ -246,7 +250,10 @@ export class AuthChanges {
     return this.#write({ kind: 'delete', path, dir: false, recursive: false });
   }
 
-  /** Lazily creates the tree under "/2". The order is etcd's, because each write increments the store index. */
+  /**
+   * Creates the auth directories and the enabled flag if they are missing. It uses etcd's order, so
+   * that the nodes get the same indexes as in etcd.
+   */
   async #ensureDirectories(): Promise<WriteResult> {
     const directories = [authPrefix, usersPath, rolesPath].map((path): Command => {
       return { ...keyFields(path, ''), kind: 'create', unique: false, dir: true };

@@ -40,7 +40,7 @@ const resources: Readonly<Record<'enable' | 'users' | 'user' | 'roles' | 'role',
   role: defineResource({ GET: showRole, PUT: putRole, DELETE: deleteRole }),
 };
 
-/** `path` must be decoded, canonical and start with /v2/auth. Returns false if no route matches. */
+/** Handles a request under /v2/auth, or returns false if no route matches. `path` must be decoded and canonical. */
 export async function handleAuth(
   options: AuthRoutes,
   request: IncomingMessage,
@@ -95,7 +95,7 @@ function defineResource(methods: Readonly<Record<string, Handler>>): Resource {
   return { allow: Object.keys(methods).join(','), methods: new Map(Object.entries(methods)) };
 }
 
-/** Members older than 2.1 do not support auth, and would allow requests that the others reject. */
+/** Returns whether all members support auth. Those older than 2.1 do not, and would allow unauthorized requests. */
 function supportsAuth(clusterVersion: string | undefined): boolean {
   const [major = 0, minor = 0] = (clusterVersion ?? '0.0').split('.').map(Number);
   return major > 2 || (major === 2 && minor >= 1);
@@ -205,7 +205,10 @@ async function deleteRole(context: RequestContext): Promise<void> {
   sendEmptyResult(context, await context.changes.deleteRole(context.name), 'a role was deleted');
 }
 
-/** Expands the user's roles and omits deleted ones. (etcd does not show a user with a deleted role at all.) */
+/**
+ * Builds the JSON body for a user, with each role's permissions. Deleted roles are omitted, whereas
+ * etcd hides the whole user.
+ */
 function userBody(backend: Backend, { user, roles }: User): object {
   const existingRoles = (roles ?? []).flatMap((name) => backend.auth.role(name)?.value ?? []);
   return existingRoles.length === 0 ? { user } : { user, roles: existingRoles.map(roleBody) };
@@ -223,7 +226,7 @@ async function readText({
   return undefined;
 }
 
-/** The response never includes the password. */
+/** Responds with the changed user, never including the password. */
 function sendUser(context: RequestContext, status: number, outcome: ChangeResult<User>): void {
   if (!checkOutcome(context, outcome, 'a user was changed')) return;
   const { user, roles } = outcome.value;

@@ -15,8 +15,8 @@ export function parseForm(text: string): FormResult {
   const separator = text.includes(';') ? /[&;]/g : /&/g;
   let start = 0;
   /**
-   * Index of the next "=" at or after `start`. It is cached, because searching again for each of
-   * many names without a value would take minutes.
+   * The index of the next "=" at or after `start`. Caching it avoids a quadratic search, which
+   * would take minutes for a large form whose names have no values.
    */
   let equalsIndex = -1;
   while (start <= text.length) {

@@ -2,13 +2,16 @@
 // newline become \u00XX. U+FFFD is escaped too, because it stands for bytes that were not valid
 // UTF-8.
 
-/** A negated list of the safe characters, which V8 scans a third faster than a list of the unsafe ones. */
+/**
+ * Matches any character that needs escaping. It is written as a negated list of safe characters,
+ * which V8 scans a third faster.
+ */
 const needsEscape = /[^ !#-%'-;=?-[\]-~\u0080-\u2027\u202a-\ufffc\ufffe\uffff]/;
 const escapePattern = /[<>&\u2028\u2029\ufffd]|\\[bf\\"]/g;
 
 /**
- * Characters that `JSON.stringify` does not escape. V8 replaces with a fixed string many times
- * faster than with a callback.
+ * The characters that Go escapes but `JSON.stringify` does not. Each has its own pattern, because
+ * V8 replaces with a fixed string much faster than with a callback.
  */
 const extraEscapes = [
   [/</g, '\\u003c'],
@@ -22,14 +25,14 @@ const extraEscapes = [
 /** Encodes a JSON string, including the quotes. */
 export function goString(text: string): string {
   if (!needsEscape.test(text)) return `"${text}"`;
-  // `JSON.stringify` would write these as \b and \f, unlike Go.
+  // `JSON.stringify` writes backspace and form feed as \b and \f, but Go writes \u0008 and \u000c.
   if (text.includes('\b') || text.includes('\f')) return goJson(text);
   let json = JSON.stringify(text);
   for (const [character, escape] of extraEscapes) json = json.replace(character, escape);
   return json;
 }
 
-/** Encodes any value. Use it for responses that are not on the hot path. */
+/** Encodes any value as Go does. It is too slow for the hot path. */
 export function goJson(value: unknown): string {
   return JSON.stringify(value).replace(escapePattern, escapeMatch);
 }

@@ -9,8 +9,8 @@ const invalidParameter: MediaTypeResult = { ok: false, message: 'mime: invalid m
 /** A token is ASCII without spaces or tspecials (RFC 1521 and RFC 2045). */
 const tokenPattern = /^[!#$%&'*+\-.^_`|~0-9A-Za-z{}]+/;
 /**
- * A quoted string. A backslash escapes only tspecials and is otherwise literal. The alternatives
- * are mutually exclusive, so that a header cannot cause catastrophic backtracking.
+ * Matches a quoted string, in which a backslash escapes only special characters such as `"` and
+ * `;`. The alternatives are mutually exclusive, to prevent catastrophic backtracking.
  */
 const quotedStringPattern = /^"(?:[^"\\\r\n]|\\[()<>@,;:\\"/[\]?=]|\\(?![()<>@,;:\\"/[\]?=]))*"/;
 
@@ -35,7 +35,7 @@ function validateType(type: string): string | undefined {
   return undefined;
 }
 
-/** `text` starts with a semicolon. */
+/** Validates the parameters that follow the media type. `text` starts at the first semicolon. */
 function checkParameters(text: string, type: string): MediaTypeResult {
   const names = new Set<string>();
   let rest = text.trimStart();

@@ -13,7 +13,10 @@ export function renderEvent(
   return `{"action":"${action}","node":${renderLeaf(node, now)}${prevNodeField}}\n`;
 }
 
-/** A listing step that produces no text costs about as much time as rendering this many characters. */
+/**
+ * The cost of a listing step that produces no text, expressed as the number of characters that
+ * could be rendered in the same time.
+ */
 const charactersPerStep = 16;
 
 /** Renders the response to a read incrementally, in chunks. */
@@ -36,8 +39,8 @@ export class ListingRenderer {
   }
 
   /**
-   * Returns the next chunk, after about `length` characters' worth of work. A chunk is longer only
-   * if a single node is.
+   * Renders the next chunk, of at most `length` characters unless a single node is longer. The
+   * chunk is shorter if the listing has spent time on steps that produce no text.
    */
   next(length: number): string {
     for (let budget = length; budget > this.#text.length;) {

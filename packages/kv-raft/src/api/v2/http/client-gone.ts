@@ -1,4 +1,4 @@
-// Detects that an HTTP client no longer waits for its response.
+// Detects when an HTTP client has disconnected.
 import type { IncomingMessage, ServerResponse } from 'node:http';
 
 /**
@@ -11,7 +11,7 @@ export function onClientGone(
   callback: () => void,
 ): void {
   const { socket } = request;
-  // Like Go's CloseNotifier, treat a half-closed connection as a client that has gone.
+  // Like Go's CloseNotifier, treat a half-closed connection as a disconnect.
   if (socket.readableEnded) callback();
   else socket.once('end', callback);
   response.on('close', () => {

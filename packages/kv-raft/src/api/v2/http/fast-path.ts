@@ -1,9 +1,10 @@
-// Serves simple, complete key requests (see `FastPathParser` in @corral/kit) without Node's HTTP
-// parser. On any other request, the connection is passed to Node's server. The responses come from
-// keys-routes.ts and are byte for byte what Node would send, which fast-path.test.ts checks.
+// A fast path that serves simple /v2/keys requests without Node's HTTP parser (see `FastPathParser`
+// in @corral/kit). On any other request, the connection is passed to Node's server. The responses
+// come from keys-routes.ts, and fast-path.test.ts checks that their bytes match what Node would
+// send.
 //
-// A GET takes 60% of the CPU time that it takes through Node's parser, and a quorum GET 50%. This
-// was measured against the preceding commit with `npm run bench -- get quorum-get --against`.
+// Compared with Node's parser, a GET takes 60% of the CPU time and a quorum GET 50%
+// (`npm run bench -- get quorum-get --against`).
 import { STATUS_CODES } from 'node:http';
 import type { Socket } from 'node:net';
 import { FastPathParser } from '@corral/kit';
@@ -15,21 +16,24 @@ import type { WatchReader } from './watch-reader.js';
 
 export interface FastPathHandler {
   /**
-   * Returns the response, or undefined to leave the request to Node's server. 'pieces' means that
-   * the response is streamed to the reader from `createReader`. Never throws or rejects.
+   * Handles a request. Returns undefined if Node's server must handle it instead, or 'pieces' if
+   * the response is streamed in chunks to the reader from `createReader`. Never throws or rejects.
    */
   answer(
     request: FastPathRequest,
     createReader: () => WatchReader,
   ): BufferedResponse | 'pieces' | Promise<BufferedResponse | 'pieces'> | undefined;
-  /** If true, each connection is closed after its current response. */
+  /** True while the member is shutting down. Each connection is then closed after its current response. */
   readonly isDraining: boolean;
 }
 
 type Fallback = (bytes: Buffer) => void;
 
 export type FastPathOptions = {
-  /** Called when a connection becomes busy: it awaits a response, or the client has yet to read one. */
+  /**
+   * Called when a connection becomes busy, because its response is still being computed or has not
+   * been flushed.
+   */
   readonly onBusy: (socket: Socket) => void;
   /** Called when a connection's response has been flushed. */
   readonly onIdle: (socket: Socket) => void;
@@ -82,9 +86,9 @@ export class FastPath {
 }
 
 /**
- * Serves the requests of one connection sequentially. Data that arrives while a response is pending
- * or unflushed stays in the socket's buffer, in order. The socket is paused only if there is such
- * data, because pausing and resuming it for every request costs 3% of a member's time.
+ * Serves the requests of one connection, one at a time. Data that arrives while a response is
+ * pending stays in the socket's buffer. The socket is paused only when such data arrives, because
+ * pausing it for every request would cost 3% of a member's time.
  */
 class FastPathConnection {
   readonly #fastPath: FastPath;
@@ -94,9 +98,9 @@ class FastPathConnection {
   /** Set while a response is being streamed. */
   #reader: SocketReader | undefined;
   /**
-   * True if a request was pipelined after a watch. The socket is not read until the watch ends, so
-   * only the idle timeout can detect a disconnect. (Node's server keeps reading. No known client
-   * pipelines after a watch.)
+   * True if the client pipelined a request after a watch, which no known client does. The socket is
+   * then not read until the watch ends, so only the idle timeout can detect a disconnect. (Node's
+   * server would keep reading.)
    */
   #isBlockedByWatch = false;
   /** True once the client has half-closed the connection. */
@@ -121,8 +125,8 @@ class FastPathConnection {
   }
 
   /**
-   * Requests that arrive in one chunk get their responses in one write, as far as those are
-   * available synchronously.
+   * Handles the requests in a chunk of input. Responses that are available synchronously are
+   * batched into one write.
    */
   readonly #onData = (chunk: Buffer): void => {
     const socket = this.#socket;
@@ -150,7 +154,7 @@ class FastPathConnection {
     return this.#isAwaitingResponse || this.#socket.isPaused() || !this.#socket.writable;
   }
 
-  /** Returns false if the request must go to Node's server. */
+  /** Handles the request, or returns false if Node's server must handle it. */
   #tryHandle(request: FastPathRequest): boolean {
     const response = this.#fastPath.handler?.answer(request, this.#createReader);
     if (response === undefined) return false;
@@ -180,7 +184,8 @@ class FastPathConnection {
   };
 
   readonly #onTimeout = (): void => {
-    // A socket that is blocked by a watch is not read, so a disconnect would go unnoticed.
+    // Close an idle connection. Also close one that is paused until its watch ends, because a
+    // disconnect cannot be detected while the socket is not read.
     if (!this.#isAwaitingResponse || this.#isBlockedByWatch) this.#socket.destroy();
   };
 
@@ -195,8 +200,8 @@ class FastPathConnection {
       formatHead: (headers) => this.#formatHead(200, headers, false),
       onEnd: () => {
         this.#endWatch();
-        // The response head promised keep-alive. If the member is draining, the next request on
-        // this connection is told so.
+        // Keep the connection open even if the member is draining, because the headers already
+        // promised keep-alive. The client's next request gets the shutdown error.
         this.#afterWrite(!this.#socket.writableNeedDrain, this.#hasClientEnded);
       },
     });
@@ -241,7 +246,7 @@ class FastPathConnection {
     this.#afterWrite(socket.write(text, bodyBytes === body.length ? 'latin1' : 'utf8'), isLast);
   }
 
-  /** Without `bodyBytes`, the response uses chunked encoding. */
+  /** Formats the status line and headers. If `bodyBytes` is undefined, they announce chunked encoding. */
   #formatHead(
     status: number,
     headers: readonly string[],
@@ -260,7 +265,10 @@ class FastPathConnection {
     return this.#hasClientEnded || this.#fastPath.handler?.isDraining === true;
   }
 
-  /** Continues after a response was written. `isFlushed` is false if the socket applies backpressure. */
+  /**
+   * Closes, resumes or pauses the connection after a response was written. `isFlushed` is false
+   * under backpressure.
+   */
   #afterWrite(isFlushed: boolean, isLast: boolean): void {
     const socket = this.#socket;
     if (isLast) {

@@ -11,7 +11,7 @@ import type { StoreStats } from '@corral/store';
 import type { Backend } from '../../../member/common/backend.js';
 import type { MemberMetrics } from '../../../member/common/member-metrics.js';
 
-/** Gauges whose names end in `_total`, like a counter's. */
+/** Metrics that are gauges, even though their names end in `_total` like a counter's. */
 const gaugesNamedTotal: ReadonlySet<string> = new Set([
   'etcd_server_pending_proposal_total',
   'etcd_server_file_descriptors_used_total',
@@ -55,7 +55,7 @@ export class HttpMetrics {
     (isHealthy ? this.#healthy : this.#unhealthy).add();
   }
 
-  /** `durationMs` runs from receiving the request head to sending the last byte of the response. */
+  /** Records a response. `durationMs` is measured from the arrival of the headers to the last byte sent. */
   recordResponse(method: string, status: number, durationMs: number): void {
     if (status >= 400) this.#failed.add(`method="${method}",code="${status}"`);
     else this.#durations.add(durationMs, `method="${method}"`);

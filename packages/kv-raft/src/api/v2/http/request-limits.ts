@@ -32,7 +32,7 @@ export function rejectOversizedHead(
   return true;
 }
 
-/** Returns undefined if the key and value are within the limits. `key` starts with a slash or is empty. */
+/** Returns an error if the key or value exceeds a limit. `key` starts with a slash or is empty. */
 export function checkKeyLimits(
   limits: RequestLimits,
   key: string,
@@ -51,7 +51,10 @@ export function checkKeyLimits(
   return undefined;
 }
 
-/** Uses code 209, "Invalid field", which is etcd's error for an unacceptable parameter. */
+/**
+ * Builds the error for an exceeded limit, with etcd's code for an unacceptable parameter (209,
+ * "Invalid field").
+ */
 export function tooLarge(status: 413 | 414 | 431, cause: string): ApiError {
   return { code: 209, cause, index: 0, status };
 }

@@ -72,7 +72,8 @@ export const plainTextType = 'text/plain; charset=utf-8';
 
 export function failureError(failure: RequestFailure): ApiError {
   const error = { code: 300, cause: failureCauses[failure], index: 0 };
-  // As during draining, 503 with this cause tells the client that the request was not executed.
+  // A removed member responds like one that is shutting down: status 503 tells the client that the
+  // request was not executed.
   return failure === 'E_RAFT_REMOVED' ? { ...error, status: 503 } : error;
 }
 
@@ -136,7 +137,7 @@ export function send(response: ServerResponse, buffered: BufferedResponse, headO
   sendText(response, buffered.status, buffered.headers, buffered.body, headOnly);
 }
 
-/** Like Go, uses chunked encoding for bodies over 2 KiB. */
+/** Sends a complete response. Like Go, it uses chunked encoding for bodies over 2 KiB. */
 export function sendText(
   response: ServerResponse,
   status: number,
@@ -163,7 +164,7 @@ export function internalErrorResponse(): BufferedResponse {
   return { status: 500, headers: plainErrorHeaders(), body: 'Internal Server Error\n' };
 }
 
-/** `extraHeaders` is a flat list of names and values. */
+/** Sends a 405 response. `extraHeaders` is a flat list of names and values. */
 export function sendMethodNotAllowed(
   response: ServerResponse,
   allowed: string | undefined,
@@ -196,7 +197,7 @@ function storeMessage(code: number): string {
   return (storeErrorMessages as Readonly<Record<number, string>>)[code] ?? 'Unknown error';
 }
 
-/** A cause is either a path or an explanation. Only paths have a prefix to remove. */
+/** Removes the store's internal prefix from an error cause that is a path. Other causes are left unchanged. */
 function trimCause(cause: string): string {
   return cause.startsWith('/') ? trimKey(cause) : cause;
 }

@@ -10,9 +10,9 @@ export interface V3Service {
   readonly take: Http2Handler;
   /** Called when the member starts serving clients. */
   start?(): void;
-  /** Tells clients to reconnect to another member. Open calls continue. */
+  /** Tells clients to reconnect to another member. Calls in progress continue. */
   retire(): void;
-  /** Rejects new calls, and ends those that wait for events. */
+  /** Rejects new calls, and ends those that wait for events, such as watches. */
   drain(): void;
   /** The number of unfinished calls plus open gRPC connections. */
   readonly pending: number;
@@ -30,9 +30,9 @@ export type V3Routes = {
    * it. Returns false for other paths.
    */
   readonly turnAway: (response: ServerResponse, path: string) => boolean;
-  /** Returns undefined if the path is not a health check. */
+  /** Runs the health check at `path`. Returns undefined if there is no such check. */
   readonly health: (path: string, query: string) => Promise<HealthResult> | undefined;
-  /** Checks for the v3 root user, on routes outside the v3 API. */
+  /** Checks that the sender is the v3 root user. It protects admin routes outside the v3 API. */
   readonly root: RootGate;
   /** The active alarms. Member IDs are in hex. */
   readonly alarms: () => readonly { readonly memberId: string; readonly alarm: string }[];

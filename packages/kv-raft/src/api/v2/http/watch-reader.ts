@@ -1,13 +1,13 @@
-// The client side of a streamed response: the events of a watch, or a large listing.
-// `ResponseReader` writes through Node's server and `SocketReader` through the fast path. Both send
-// the same bytes.
+// A `WatchReader` represents the client that receives a streamed response, such as a watch or a
+// large listing. `ResponseReader` sends to it through Node's server, and `SocketReader` through the
+// fast path. Both send the same bytes.
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Writable } from 'node:stream';
 import { onClientGone } from './client-gone.js';
 
 export interface WatchReader {
-  /** Only for observing events and state. Data must be written with `write` and `end`. */
+  /** The underlying stream, for observing its events and state. To send data, use `write` and `end` instead. */
   readonly stream: Writable;
   /** Sends the response head with status 200. */
   begin(headers: string[]): void;
@@ -24,7 +24,7 @@ export interface WatchReader {
 
 const watchResponses = new WeakSet<ServerResponse>();
 
-/** Remains true after the watch has ended. */
+/** Returns whether the response belongs to a watch, even one that has ended. */
 export function isWatch(response: ServerResponse): boolean {
   return watchResponses.has(response);
 }
@@ -77,8 +77,8 @@ const terminator = Buffer.from('0\r\n\r\n');
 const finalChunkCache = new WeakMap<Buffer, Buffer>();
 
 /**
- * Writes directly to the socket, which takes 60% of the CPU time of a `ServerResponse`
- * (`npm run bench -- watch`).
+ * Streams a response directly to the socket. This takes 60% of the CPU time of going through a
+ * `ServerResponse` (`npm run bench -- watch`).
  */
 export class SocketReader implements WatchReader {
   readonly #socket: Socket;
@@ -136,7 +136,10 @@ function frameChunk(chunk: Buffer): Buffer {
   return Buffer.concat([Buffer.from(`${chunk.length.toString(16)}\r\n`), chunk, crlf]);
 }
 
-/** Caches the framed bytes, because thousands of watchers may wait for the same event. */
+/**
+ * Encodes the last chunk and the terminator. The result is cached, because thousands of watchers
+ * may receive the same event.
+ */
 function frameFinalChunk(chunk: Buffer): Buffer {
   let bytes = finalChunkCache.get(chunk);
   if (bytes === undefined) {

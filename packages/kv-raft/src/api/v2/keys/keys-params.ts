@@ -7,7 +7,7 @@ export type KeyMethod = 'GET' | 'HEAD' | 'PUT' | 'POST' | 'DELETE';
 
 export type KeyParams = {
   readonly value: string;
-  /** In seconds; undefined if absent. */
+  /** The TTL in seconds, if one was given. */
   readonly ttl: number | undefined;
   readonly dir: boolean;
   readonly prevValue: string | undefined;
@@ -51,8 +51,8 @@ export type KeyParamsResult =
   | { readonly ok: false; readonly error: ApiError };
 
 /**
- * The largest TTL that fits in 2^63 nanoseconds. With a larger one, etcd makes the key permanent or
- * expires it at once.
+ * The largest TTL, in seconds, that fits in an int64 of nanoseconds. Given a larger one, etcd makes
+ * the key permanent or expires it immediately.
  */
 const ttlMax = 9_223_372_036n;
 const uint64Max = 18_446_744_073_709_551_615n;
@@ -66,7 +66,7 @@ class ParamError extends Error {
   }
 }
 
-/** Form values take precedence over query values. */
+/** Parses and validates the parameters. Form values take precedence over query values. */
 export function parseKeyParams(
   method: KeyMethod,
   query: ReadonlyMap<string, string>,

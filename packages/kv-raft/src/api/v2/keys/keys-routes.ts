@@ -49,7 +49,7 @@ const noBody = Buffer.alloc(0);
 /** Listings of up to this many characters are rendered in one go. Longer ones are streamed. */
 const unstreamedLengthMax = 64 * 1024;
 
-/** `path` is decoded and canonical: "/v2/keys" or "/v2/keys/…". */
+/** Handles a request under /v2/keys. `path` must be decoded and canonical. */
 export async function handleKeys(
   options: KeysOptions,
   request: IncomingMessage,
@@ -84,7 +84,10 @@ export async function handleKeys(
   if (completeResponse !== undefined) send(response, completeResponse, isHead);
 }
 
-/** Starts streaming a watch or a large listing. If there is a complete response to send instead, returns it. */
+/**
+ * Starts streaming if `result` is a watch or a large listing. Otherwise, or if the watch is
+ * rejected, returns the response for the caller to send.
+ */
 export function startStreaming(
   { watches }: KeysOptions,
   result: KeysResult,
@@ -229,7 +232,10 @@ async function executeWrite(
   return { status, headers: stateHeaders(backend, event.storeIndex), body };
 }
 
-/** Makes a cause such as "[18446744073709551615 != 7]" show the requested index, not the nearest double. */
+/**
+ * Puts the exact `prevIndex` into a cause such as "[18446744073709551615 != 7]", because the store
+ * rounds it to a double.
+ */
 function withExactPrevIndex(cause: string, { prevIndexText }: KeyParams): string {
   if (prevIndexText === undefined) return cause;
   return cause.replace(/\[[^[\]]+ != (\d+)\]$/, `[${prevIndexText} != $1]`);
@@ -250,8 +256,8 @@ function toCommand(
   }
   const { value } = params;
   const expiration = toExpiration(params.ttl, clock);
-  // A new directory has no value. Update and compare-and-swap apply only to files, so they keep the
-  // value.
+  // Drop the value when creating a directory. Update and compare-and-swap apply only to files, so
+  // they always keep it.
   const newNode = { path, value: dir ? '' : value, dir, expiration, refresh };
   const content = { path, value, dir, expiration, refresh };
   if (method === 'POST') return { kind: 'create', ...newNode, unique: true };
@@ -261,7 +267,7 @@ function toCommand(
   return { kind: 'set', ...newNode };
 }
 
-/** The member that receives the request converts the TTL to an absolute time, using its own clock. */
+/** Converts a TTL to an absolute expiration time, using the clock of the member that received the request. */
 function toExpiration(ttl: number | undefined, clock: Clock): number | undefined {
   return ttl === undefined ? undefined : Math.round(clock.wallTime()) + ttl * 1000;
 }
@@ -280,7 +286,7 @@ function readForm(
   | { readonly ok: false; readonly error: ApiError } {
   const type = parseContentType(request.headers['content-type']);
   if (!type.ok) return formError(type.message);
-  // Like etcd, ignore a body of any other content type, which stores the empty string.
+  // Like etcd, ignore a body of any other content type. The request then stores an empty value.
   if (type.type !== formType) return { ok: true, values: noForm, isIgnored: body?.length !== 0 };
   if (body === undefined) {
     const { ok, error } = formError('http: POST too large');
@@ -301,7 +307,7 @@ function formError(cause: string): { readonly ok: false; readonly error: ApiErro
   return { ok: false, error: { code: 210, cause, index: 0 } };
 }
 
-/** The type is empty if the header is missing. */
+/** Parses the Content-Type header. A missing header yields an empty type. */
 function parseContentType(header: string | undefined): MediaTypeResult {
   if (header === undefined || header === '') return { ok: true, type: '' };
   if (header === formType) return { ok: true, type: formType };

@@ -6,16 +6,19 @@ import type { Listing } from '@corral/store';
 import type { ListingRenderer } from '../encoding/render.js';
 import type { WatchReader } from '../http/watch-reader.js';
 
-/** V8 allocates longer strings in its large object space, which is several times more expensive. */
+/**
+ * The length of a chunk. Longer strings would go to V8's large object space, where allocation is
+ * several times slower.
+ */
 const chunkLength = 120 * 1024;
-/** Rendering this many chunks takes about a millisecond. */
+/** The number of chunks written per event-loop iteration. Rendering them takes about a millisecond. */
 const chunksPerIteration = 2;
 /**
- * Limit on a member's concurrent large responses. Each holds the child lists of the directories
- * that it is traversing.
+ * Maximum number of concurrent large responses. Each one keeps in memory the child lists of the
+ * directories that it is traversing.
  */
 const responsesMax = 64;
-/** At the limit, a response whose client has read nothing for this long is aborted to make room for a new one. */
+/** How long a client may stop reading before its response can be aborted to make room for a new one. */
 const stalledMs = 10_000;
 
 export type LargeResponsesOptions = {
@@ -42,8 +45,8 @@ export class LargeResponses {
   }
 
   /**
-   * Pins the listing at its current state, so that the text after `firstChunk` can be streamed.
-   * Returns undefined if too many responses are open.
+   * Creates a response that streams the rest of `listing` after `firstChunk`, unaffected by later
+   * writes. Returns undefined if too many responses are open.
    */
   open(listing: Listing, text: ListingRenderer, firstChunk: string): LargeResponse | undefined {
     if (this.#open.size >= responsesMax) this.#evictStalled();
@@ -90,7 +93,7 @@ export class LargeResponses {
 /** A streamed listing. Its owner must call either `start` or `abort`. */
 export class LargeResponse {
   isDone = false;
-  /** The time since which the client has read nothing. */
+  /** When the client stopped reading, or undefined if it is keeping up. */
   blockedSince: number | undefined;
   readonly #listing: Listing;
   readonly #text: ListingRenderer;
@@ -146,7 +149,10 @@ export class LargeResponse {
     reader?.destroy();
   };
 
-  /** Under backpressure, the 'drain' event resumes the response later. */
+  /**
+   * Tells the scheduler whether the client can take more data. If it cannot, the 'drain' event
+   * resumes the response later.
+   */
   #reportWritability(): void {
     this.#onChange(this.#reader?.stream.writableNeedDrain === false);
   }

@@ -1,5 +1,6 @@
-// Detects requests that etcd silently misinterprets. A body whose content type is not a form stores
-// the empty string, and a misspelled parameter such as a condition has no effect.
+// Detects client mistakes that etcd silently ignores: a body with a non-form content type, which
+// stores an empty value, and a misspelled parameter, which can make a conditional write
+// unconditional.
 import { nearestName, pathForLog } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import type { IncomingMessage } from 'node:http';
@@ -14,7 +15,7 @@ export type KeyRequest = Pick<IncomingMessage, 'method' | 'url' | 'headers' | 's
 
 /** Minimum time between two warnings of the same kind, because programs repeat their mistakes. */
 const logIntervalMs = 60_000;
-/** Longer names cannot be a misspelling of a known parameter. */
+/** Longer parameter names are not checked for typos, because no known name is nearly that long. */
 const nameLengthMax = 32;
 /**
  * Limit on the unknown names that are checked for typos. A 10 MiB form can hold millions, and each

@@ -1,7 +1,7 @@
-// Serves v2 watches over HTTP. The response head is sent at once, and events follow. Each event is
-// rendered once for all watchers. Delivery runs in slices, so that thousands of watchers or a long
-// history do not delay Raft heartbeats. Events that queue up for one watch are sent in a single
-// write, up to a size limit, which lowers the cost per event.
+// Serves v2 watches over HTTP. The response headers are sent immediately, and events follow.
+// Delivery yields to the event loop regularly, so that thousands of watchers or a long history do
+// not delay Raft heartbeats. To lower the cost, each event is rendered once for all watchers, and a
+// watch's queued events are batched into one write.
 import type { Clock } from '@corral/kit';
 import type { Event, Watcher } from '@corral/store';
 import type { Backend } from '../../../member/common/backend.js';
@@ -105,8 +105,8 @@ export class Watches {
   }
 
   /**
-   * Ends all watches; clients resume by index. Pending events are sent first, because an empty
-   * response means that nothing happened up to the index in its head.
+   * Ends all watches, so that clients reconnect and resume by index. Pending events are sent first,
+   * because a client takes an empty response to mean that nothing happened up to its X-Etcd-Index.
    */
   close(): void {
     this.#ready.clear();
@@ -164,7 +164,7 @@ export class Watches {
     });
   }
 
-  /** Returns the number of bytes written. */
+  /** Sends the watch's next batch of pending events, and returns the number of bytes written. */
   #write(watch: OpenWatch): number {
     const { pending, reader, stream } = watch;
     if (watch.ended) return 0;

@@ -78,7 +78,7 @@ export class Admission {
     const { failover, raft } = this.#member.backend;
     const isLeaderless =
       failover === 'quick'
-        ? // Go clients abandon their watches on this error, so a mere election must not trigger it.
+        ? // Wait for several election timeouts, because Go clients abandon their watches on this error and a normal election must not cause that.
           raft.leaderlessMs > leaderlessChecksMax * this.#electionMs
         : raft.leaderId === undefined;
     if (isLeaderless) throw etcdError('noLeader');
@@ -86,8 +86,8 @@ export class Admission {
 }
 
 /**
- * A learner serves only calls that use local state alone. It may lag without knowing it, so it
- * leaves all other calls to the voters.
+ * Returns whether a learner may serve the call. A learner may lag without knowing it, so it serves
+ * only Status and serializable reads.
  */
 function isAllowedOnLearner(name: RpcName, request: object): boolean {
   const isSerializable = 'serializable' in request && request.serializable === true;

@@ -29,7 +29,7 @@ export function authCalls(member: V3Member, passwords: Passwords, webTokens?: We
   } satisfies UnaryCalls;
 }
 
-/** Calls that hash a password before they are proposed. */
+/** Creates the calls that carry a password, which is hashed before the request is proposed. */
 function passwordChanges(member: V3Member, passwords: Passwords) {
   const { callers } = member;
   const hashPassword = async (password: string): Promise<string> => {
@@ -76,7 +76,8 @@ function loginCalls(member: V3Member, passwords: Passwords, webTokens: WebTokens
         if (verdict === 'busy') throw etcdError('tooManyRequests');
         if (verdict === 'wrong') throw etcdError('authenticationFailed');
         const token = webTokens?.issue({ name, revision }) ?? (await issueSimpleToken(name));
-        // A JWT login bypasses the log, so catch up with the latest user changes explicitly.
+        // A JWT login does not go through the Raft log, so use a read barrier to see the latest
+        // changes to users.
         if (webTokens !== undefined) await member.catchUp();
         // Retry if the auth data changed meanwhile, because the password may have changed.
         if (revision === auth.revision) return { header: member.header(store.revision), token };
@@ -145,7 +146,7 @@ type ChangeCall = (
   caller: Caller,
 ) => Promise<{ header: ReturnType<V3Member['header']> }>;
 
-/** Calls whose requests are proposed unchanged. */
+/** Creates the auth calls whose requests are proposed to Raft unchanged. */
 function directChanges(member: V3Member) {
   const createCall =
     (name: AuthChangeName): ChangeCall =>

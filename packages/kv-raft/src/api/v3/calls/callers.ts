@@ -10,7 +10,7 @@ import type { WebTokens } from './web-tokens.js';
 export type Caller = {
   readonly metadata: { get(name: string): string | undefined };
   readonly socket: Socket;
-  /** A call can set this to be notified when the client cancels. */
+  /** A call handler can set this callback to be notified when the client cancels the call. */
   onCancel: (() => void) | undefined;
   /** True for JSON gateway calls. As in etcd, a client certificate does not authenticate these. */
   readonly isJson?: boolean;
@@ -23,7 +23,10 @@ export class Callers {
   readonly #tokens: Tokens;
   readonly #webTokens: WebTokens | undefined;
   readonly #log: LogProgress;
-  /** Cached per connection, because reading a certificate is slow and connections are long-lived. */
+  /**
+   * The common name in each connection's client certificate. It is cached because reading a
+   * certificate is slow.
+   */
   readonly #commonNames = new WeakMap<Socket, string | undefined>();
 
   /** If `webTokens` is given, simple tokens are not accepted. */
@@ -54,9 +57,9 @@ export class Callers {
   }
 
   /**
-   * Returns a function that authenticates each message of a stream. A stream may outlive its JWT,
-   * so a JWT is verified only for the first message, and later ones get that user's current
-   * permissions. The function throws for an anonymous caller if auth is enabled.
+   * Returns a function that authenticates each message of a stream, and throws if auth is enabled
+   * and the caller is anonymous. A JWT is verified only for the first message, because the stream
+   * may outlive it. Later messages use that user's current permissions.
    */
   streamAuthenticator(caller: Caller): () => Requester {
     let name: string | undefined;
@@ -82,8 +85,8 @@ export class Callers {
   }
 
   /**
-   * Another member may have issued the token so recently that this member has not applied it yet.
-   * In that case, returns a promise that resolves once this member has caught up.
+   * If the caller's token is so new that this member has not applied it yet, returns a promise that
+   * resolves once it has caught up. This happens when another member issued the token.
    */
   waitForToken(caller: Caller): Promise<void> | undefined {
     const token = this.#auth.enabled ? tokenOf(caller) : undefined;

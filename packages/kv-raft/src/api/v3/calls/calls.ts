@@ -4,9 +4,9 @@ import type { Rpc, RpcName, Sparse, rpcs } from '@corral/etcd3';
 import type { Caller } from './callers.js';
 
 /**
- * `bytes` is the protobuf-encoded request, for proposing it. The buffer may be reused after the
- * call returns. A response that is available at once is returned without a promise, which is
- * faster. To reject the call, throw or reject with a `GrpcError`.
+ * Handles a unary call. It returns the response directly if possible, which is faster than a
+ * promise, and fails with a `GrpcError`. `bytes` is the encoded request, for proposing to Raft.
+ * That buffer may be reused after the handler returns.
  */
 export type UnaryCall<Request, Response> = (
   request: Request,

@@ -23,7 +23,10 @@ export function clusterCalls(member: V3Member) {
     if (!outcome.ok) throw toGrpcError(outcome.refusal);
     return { ...listResponse(), member: toMemberEntry(outcome.member) };
   };
-  /** Catch up first, because a lagging member may not know that a permission was revoked. */
+  /**
+   * Requires root. It catches up with the leader first, because a lagging member may not know that
+   * a permission was revoked.
+   */
   const requireRoot = async (caller: Caller): Promise<void> => {
     await member.catchUp();
     callers.requireRoot(caller);
@@ -71,7 +74,7 @@ function toMemberEntry({
   return { id: parseHexId(id), name, peerUrls, clientUrls, isLearner };
 }
 
-/** In a real etcd, an unparsable URL would crash every member. */
+/** Throws if a peer URL is invalid. In a real etcd, an unparsable URL would crash every member. */
 function checkUrls(urls: readonly string[]): void {
   const isValid = (url: string): boolean =>
     /^https?:\/\/[^/?#]+:\d+$/.test(url) && URL.canParse(url);

@@ -7,7 +7,7 @@ export class V3Counts {
   puts = 0;
   deletions = 0;
   ranges = 0;
-  /** Counts only transactions with more than one operation. */
+  /** The number of transactions with more than one operation. */
   transactions = 0;
   /** Events that were sent to watchers. */
   events = 0;

@@ -19,7 +19,7 @@ export function formatGoError({ code, message }: GrpcError): string {
   return `rpc error: code = ${goCodeNames.get(code) ?? 'Unknown'} desc = ${message}`;
 }
 
-/** Only the codes with which a watch can be rejected. */
+/** Go's names for the status codes with which a watch can be rejected. */
 const goCodeNames: ReadonlyMap<number, string> = new Map([
   [grpcStatus.invalidArgument, 'InvalidArgument'],
   [grpcStatus.permissionDenied, 'PermissionDenied'],

@@ -48,7 +48,8 @@ export function kvCalls(member: V3Member) {
       };
       if (request.serializable) return read();
       const barrier = member.catchUp();
-      // Reading a single key is cheaper than tracking whether its client cancels.
+      // Only a read of several keys can be canceled. For a single key, tracking cancellation would
+      // cost more than the read.
       return request.rangeEnd === ''
         ? barrier.then(read)
         : scheduler.runBehind(barrier, read, caller);
@@ -93,8 +94,8 @@ export function kvCalls(member: V3Member) {
 }
 
 /**
- * Checks permissions when the read actually starts, which may be after a wait, because it returns
- * the data as of that moment.
+ * Runs `authorize` when the first step of a read runs. A read may be queued, and must be checked
+ * against the permissions in effect when it sees the data.
  */
 function* withAuthorization<Value>(authorize: () => void, steps: Generator<undefined, Value>) {
   authorize();

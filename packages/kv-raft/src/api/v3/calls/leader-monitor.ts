@@ -1,13 +1,13 @@
-// As in etcd, ends the streams that require a leader (`hasleader` metadata) if the member stays
-// without one.
+// Ends streams that require a leader (`hasleader` metadata) when the member has had no leader for
+// too long, as etcd does.
 import type { Clock } from '@corral/kit';
 import type { Backend } from '../../../member/common/backend.js';
 import type { StreamClient, OpenStream } from './calls.js';
 import { etcdError } from './errors.js';
 
 /**
- * The number of consecutive leaderless checks, one per election timeout, after which streams end
- * (etcd 3.5, v3rpc/interceptor.go).
+ * Streams are ended after this many consecutive checks find no leader. There is one check per
+ * election timeout (etcd 3.5, v3rpc/interceptor.go).
  */
 export const leaderlessChecksMax = 3;
 

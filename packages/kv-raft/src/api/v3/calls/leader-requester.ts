@@ -11,7 +11,7 @@ import { etcdError } from './errors.js';
 /** The delay before a retry, and the interval between checks on a leader that has not responded yet. */
 const retryIntervalMs = 50;
 
-/** Failures which mean that the leader is unreachable or has stepped down. */
+/** The failures that mean that the leader is unreachable or has stepped down. */
 export const leaderFailures: readonly RequestFailure[] = [
   'E_RAFT_LEADER_CHANGED',
   'E_RAFT_TIMEOUT',
@@ -26,7 +26,7 @@ export class LeaderRequester {
   readonly #clock: Clock;
   readonly #electionMs: number;
   readonly #shutdown = new AbortController();
-  /** The leader that a request last observed, and when it was first observed. */
+  /** The leader at the most recent check, and when this member first saw it as the leader. */
   #observedLeader: { readonly leader: string | undefined; readonly since: number };
 
   constructor(backend: Backend, clock: Clock, electionMs: number) {
@@ -37,7 +37,10 @@ export class LeaderRequester {
     setMaxListeners(0, this.#shutdown.signal);
   }
 
-  /** Calls `send` until it succeeds or times out. `send` returns undefined if it failed because of the leader. */
+  /**
+   * Calls `send` until it succeeds or times out. `send` returns undefined to request a retry after
+   * a leader failure.
+   */
   async request<Response>(send: () => Promise<Response | undefined>): Promise<Response> {
     const deadline = this.#clock.now() + requestTimeoutMs(this.#electionMs);
     while (this.#clock.now() < deadline) {
@@ -53,7 +56,7 @@ export class LeaderRequester {
     this.#shutdown.abort();
   }
 
-  /** While there is no leader, checks once per election timeout. */
+  /** Waits until there is a leader and returns its ID. It polls once per election timeout. */
   async #waitForLeader(deadline: number): Promise<string> {
     for (;;) {
       const { leaderId } = this.#backend.raft;
@@ -64,7 +67,7 @@ export class LeaderRequester {
     }
   }
 
-  /** Resolves to undefined if the request should be retried or the deadline has passed. */
+  /** Makes one attempt. Resolves to undefined if the request should be retried or the deadline has passed. */
   #tryLeader<Response>(
     leader: string,
     send: () => Promise<Response | undefined>,
@@ -80,7 +83,7 @@ export class LeaderRequester {
       };
       const check = (): void => {
         const currentLink = this.#backend.linkTo(leader);
-        // A request in flight is lost with its connection.
+        // After a reconnect, retry: the request may have been lost with the old connection.
         const hasReconnected = typeof currentLink === 'number' && currentLink !== link;
         if (hasReconnected || this.#isLost(leader) || this.#clock.now() >= deadline) settle();
       };
@@ -105,7 +108,8 @@ export class LeaderRequester {
     if (leader === backend.memberId) return leaderId !== leader;
     const link = backend.linkTo(leader);
     if (typeof link !== 'number') return link === 'ended';
-    // The connection to a paused member still appears to be up for one election timeout.
+    // The connection to a paused member looks healthy for one election timeout, so wait that long
+    // before concluding that the old leader is reachable.
     return leaderId !== leader && now - this.#observedLeader.since > this.#electionMs;
   }
 

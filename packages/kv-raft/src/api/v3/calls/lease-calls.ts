@@ -67,7 +67,7 @@ export function leaseCalls(
   } satisfies UnaryCalls;
 }
 
-/** Sends one response per request, in order. */
+/** Creates the LeaseKeepAlive stream handler, which sends one response per request, in order. */
 export function keepAliveCall(
   member: V3Member,
   leaseManager: LeaseManager,
@@ -88,8 +88,8 @@ export function keepAliveCall(
       receive({ id }) {
         throwIfRejected(access.refusalOfLease(authenticate(), 'write', id));
         pendingCount += 1;
-        // As in etcd, take the header before renewing. At a later revision, a revocation may have
-        // deleted the lease's keys.
+        // As in etcd, read the revision before renewing. Otherwise a successful response could
+        // report a revision at which the lease was already revoked.
         const header = member.header(store.revision);
         leaseManager.renew(id).then(
           (ttl) => {
@@ -109,7 +109,7 @@ export function keepAliveCall(
   };
 }
 
-/** IDs are positive, as in etcd. */
+/** Returns a random positive ID, as etcd does. */
 function randomLeaseId(prng: Prng): bigint {
   return (BigInt(prng.below(2 ** 31)) << 32n) | BigInt(prng.below(2 ** 32 - 1) + 1);
 }

@@ -10,7 +10,7 @@ import { raftError, etcdError } from './errors.js';
 import type { V3Member } from './v3-member.js';
 import { Waiters } from './waiters.js';
 
-/** etcd checks for expired leases at the same interval. */
+/** How often the leader checks for expired leases (the same interval as in etcd). */
 const expiryCheckIntervalMs = 500;
 /** The maximum number of leases that one log entry expires. */
 const expiredPerEntryMax = 500;
@@ -28,7 +28,7 @@ export class LeaseManager {
   readonly #clock: Clock;
   readonly #electionMs: number;
   readonly #timer: { cancel(): void };
-  /** Undefined if the failover mode is 'quick'. */
+  /** Sends requests to the leader with etcd's retry behavior. Undefined in the 'quick' failover mode. */
   readonly #leaderRequester: LeaderRequester | undefined;
   /** The open keep-alive streams. */
   readonly #clients = new Waiters();
@@ -82,12 +82,12 @@ export class LeaseManager {
   }
 
   /**
-   * Renewals that arrive together share a log entry. With quick failover, a batch also waits for
-   * the previous one to finish.
+   * Proposes the queued renewals in batches, one log entry per batch. In the 'quick' failover mode,
+   * only one batch is in flight at a time.
    */
   async #renewAll(): Promise<void> {
     this.#isRenewing = true;
-    // Yield, so that renewals from the same input join the batch.
+    // Yield, so that other renewals that arrived at the same time can join the batch.
     await Promise.resolve();
     while (this.#renewals.length > 0) {
       const batch = this.#renewals;
@@ -129,8 +129,8 @@ export class LeaseManager {
     const { role, term, leaderId } = backend.raft;
     if (leaderId !== undefined && term !== this.#term) {
       this.#term = term;
-      // An expiry that this member proposed in an earlier term may be lost, and would take long to
-      // time out.
+      // Stop waiting for an expiry proposal from an earlier term. It may have been lost, and would
+      // take a long time to time out.
       this.#isExpiring = false;
       this.#extendLeases(role === 'leader');
     }
@@ -147,13 +147,13 @@ export class LeaseManager {
   }
 
   /**
-   * Extends the leases after a leader change, so that clients can find the new leader before it
-   * expires them. With etcd's failover, all members do this, because all of them report remaining
-   * TTLs.
+   * Extends the leases after a leader change, so that clients have time to find the new leader. In
+   * the 'etcd' failover mode, followers do this too, because they also report remaining TTLs.
    */
   #extendLeases(isLeader: boolean): void {
     const { backend, machine } = this.#member;
-    // As in etcd, where followers do not see renewals (3.5, `Promote` in lease/lessor.go).
+    // Imitate etcd, where a new leader restarts all TTLs because it has not seen the renewals (3.5,
+    // `Promote` in lease/lessor.go).
     if (backend.failover === 'etcd') {
       const now = this.#clock.wallTime();
       const leaderAgeMs = Math.max(0, now - (backend.selfStats().leaderSince ?? now));
@@ -162,7 +162,7 @@ export class LeaseManager {
   }
 }
 
-/** Throws unless the failure is caused by the leader, and so is worth a retry. */
+/** Throws the failure as a gRPC error, unless it is a leader failure, which can be retried. */
 function throwUnlessLeaderFailure({ failure, message }: FailedOutcome): void {
   if (!leaderFailures.includes(failure)) throw raftError(failure, message);
 }

@@ -106,7 +106,7 @@ export function maintenanceCalls(member: V3Member) {
   } satisfies UnaryCalls;
 }
 
-/** Uses etcd's format, including the trailing space. */
+/** Formats an alarm exactly as etcd does, including the trailing space. */
 function formatAlarm({ memberId, alarm }: AlarmMember): string {
   return `memberID:${memberId} alarm:${alarm === alarmKind.noSpace ? 'NOSPACE' : 'CORRUPT'} `;
 }

@@ -11,12 +11,15 @@ import type { V3Member } from './v3-member.js';
 const keyOverheadBytes = 256;
 export const leaseBytes = 64;
 
-/** Rejects all changes while the CORRUPT alarm, which means that the members' data differs, is active. */
+/** Throws if the CORRUPT alarm is active. The members' data has then diverged, so no changes are allowed. */
 export function requireNoCorruption({ machine: { alarms } }: V3Member): void {
   if (alarms.all.length > 0 && alarms.has(alarmKind.corrupt)) throw etcdError('corruptCluster');
 }
 
-/** `bytes` is the space that the request needs. With 0, the quota is not checked. */
+/**
+ * Throws if the store has no room for `bytes` more bytes, and raises the NOSPACE alarm. A request
+ * that needs 0 bytes is exempt from the quota.
+ */
 export function requireSpace(member: V3Member, bytes: number): void {
   const { alarms } = member.machine;
   requireNoCorruption(member);
@@ -33,7 +36,7 @@ export function estimatePutBytes({ key, value }: PutRequest): number {
   return keyOverheadBytes + key.length + value.length;
 }
 
-/** The size of the larger branch. */
+/** Estimates the space that a transaction needs, which is that of its larger branch. */
 export function estimateTxnBytes({ success, failure }: TxnRequest): number {
   return Math.max(estimateBranchBytes(success), estimateBranchBytes(failure));
 }

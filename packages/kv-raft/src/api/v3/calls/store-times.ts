@@ -15,7 +15,7 @@ const snapshotBuckets = exponentialBuckets(0.01, 17);
 /** 1 s to three months. */
 const leaseTtlBuckets = exponentialBuckets(1, 24);
 
-/** The commands that etcd names differently. */
+/** etcd's metric labels for the commands that it names differently. */
 const etcdOperationNames: Readonly<Record<string, string>> = {
   compact: 'Compaction',
   leaseExpire: 'LeaseRevoke',
@@ -27,7 +27,10 @@ type Operation = {
   readonly failureLabels: string;
 };
 
-/** Keyed by command type. The labels are precomputed, because every command needs them. */
+/**
+ * The name and metric labels of each command type. The labels are precomputed, because every
+ * applied command needs them.
+ */
 const operations: ReadonlyMap<number, Operation> = new Map(
   Object.entries(commandType).map(([commandName, type]) => {
     const isAuthCommand = commandName.startsWith('user') || commandName.startsWith('role');
@@ -53,7 +56,7 @@ export class StoreTimes {
   ).fromZero();
   /** The number of defragmentations in progress. */
   defragmenting = 0;
-  /** Measured from the request to the last byte sent. */
+  /** The durations of snapshot downloads, from the request to the last byte sent. */
   readonly snapshots = new DurationHistogram(
     snapshotBuckets,
     'etcd_disk_backend_snapshot_duration_seconds',
@@ -93,7 +96,10 @@ export class StoreTimes {
     }
   }
 
-  /** The histogram covers only the read itself, but the slow check also includes the client's wait before it. */
+  /**
+   * Records a range read. The histogram measures only the read, but the check for slow requests
+   * also includes the time spent waiting for it to start.
+   */
   recordRange(isSuccess: boolean, requestedAt: number, startedAt: number): void {
     const now = this.#clock.now();
     this.#ranges.add(now - startedAt, isSuccess ? 'success="true"' : 'success="false"');
@@ -124,7 +130,7 @@ export class StoreTimes {
   }
 }
 
-/** Logs at most one line per second, because slow requests come in bursts. */
+/** Creates a logger for slow requests. It logs at most one line per second, because they come in bursts. */
 export function createSlowRequestLogger(
   logger: Pick<Logger, 'warn'>,
   clock: Pick<Clock, 'now'>,

@@ -3,7 +3,10 @@ import type { Caller } from './callers.js';
 import type { StreamClient, OpenStream } from './calls.js';
 import { etcdError } from './errors.js';
 
-/** `call` receives a copy of `bytes`, because the original is only valid during the request. */
+/**
+ * Runs `call` once the token has arrived. It gets a copy of `bytes`, because the original buffer
+ * may be reused by then.
+ */
 export function callAfterToken<Response>(
   tokenArrival: Promise<void>,
   call: (bytes: Uint8Array) => Response | Promise<Response>,
@@ -19,7 +22,7 @@ export function callAfterToken<Response>(
   });
 }
 
-/** Requests that arrive in the meantime are queued until the stream is open. */
+/** Opens a stream once the token has arrived, and queues the requests that come in before then. */
 export function openAfterToken(
   tokenArrival: Promise<void>,
   open: () => OpenStream<object>,

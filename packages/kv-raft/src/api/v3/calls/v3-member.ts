@@ -19,8 +19,8 @@ import type { V3Machine } from '../machine/v3-machine.js';
 const emptyDatabaseBytes = 20_480;
 const retryIntervalMs = 50;
 /**
- * How long to retry while members are not known to support v3. It is about as long as a request
- * waits for a leader.
+ * How long a proposal is retried until all members have announced v3 support. A request waits about
+ * as long for a leader.
  */
 const capabilityTimeoutMs = 5_000;
 
@@ -65,7 +65,10 @@ export class V3Member {
     this.callers = new Callers(machine.auth, machine.tokens, log, webTokens);
   }
 
-  /** Mimics an etcd database, which keeps the space that compaction frees until it is defragmented. */
+  /**
+   * The reported database size. As in etcd, it includes the space freed by compaction until the
+   * next defragmentation.
+   */
   get databaseBytes(): number {
     return emptyDatabaseBytes + this.machine.heldBytes;
   }
@@ -88,8 +91,8 @@ export class V3Member {
   }
 
   /**
-   * Proposes a command that requires root. It always carries its sender, even if auth is not yet
-   * enabled on this member.
+   * Proposes a command that requires root. The sender is always included, because auth may already
+   * be enabled without this member knowing it.
    */
   async proposeAsAdmin<Response>(
     type: number,
@@ -128,7 +131,6 @@ export class V3Member {
     return { clusterId: this.#clusterId, memberId: this.id, revision, raftTerm: term };
   }
 
-  /** Yields to the event loop. */
   pause(): Promise<void> {
     return this.#clock.sleep(0);
   }

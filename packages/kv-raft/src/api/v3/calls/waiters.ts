@@ -1,4 +1,5 @@
-// Tracks the calls that wait for events, so that they can be failed when no more events will come.
+// Tracks long-running calls such as watches, so that they can all be failed when no more events
+// will come.
 import type { GrpcError } from '@corral/grpc';
 
 type Waiter = { fail(error: GrpcError): void };
@@ -10,12 +11,13 @@ export class Waiters {
   /** Returns a function that unregisters the waiter. */
   register(waiter: Waiter): () => void {
     this.#waiters.add(waiter);
-    // Clients reopen a lost stream at once, even while this member is stopping.
+    // Fail a waiter that registers during shutdown. This is common, because clients reopen a lost
+    // stream immediately.
     if (this.#finalError !== undefined) queueMicrotask(() => this.#fail(waiter));
     return () => this.#waiters.delete(waiter);
   }
 
-  /** Fails the current waiters only. Use `end` to fail future ones as well. */
+  /** Fails the current waiters only. Use `close` to fail future ones as well. */
   fail(error: GrpcError): void {
     for (const waiter of this.#waiters) waiter.fail(error);
   }

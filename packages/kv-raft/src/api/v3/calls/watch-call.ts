@@ -10,7 +10,7 @@ import { etcdError, throwIfRejected, formatGoError } from './errors.js';
 import { whenDone } from '../machine/scheduler.js';
 import type { V3Member } from './v3-member.js';
 
-/** The approximate size of history in one response, which takes 1 to 2 ms to read. */
+/** The approximate amount of history that one catch-up response carries. Reading it takes 1 to 2 ms. */
 const catchUpBytes = 256 * 1024;
 /** The watch ID of responses that do not belong to a particular watch. */
 const noWatchId = -1;
@@ -19,7 +19,7 @@ type Watch = {
   readonly id: number;
   readonly request: WatchCreateRequest;
   readonly watcher: Watcher;
-  /** True if the watch has had no event since the last progress interval. */
+  /** True if the watch has had no event since the last periodic progress check. */
   isIdle: boolean;
   /** True while the watch is reading from the history, one step per event-loop iteration. */
   isReading: boolean;
@@ -34,7 +34,7 @@ export class WatchStream implements OpenStream<WatchRequest> {
   readonly #onClosed: () => void;
   readonly #watches = new Map<number, Watch>();
   #nextId = 0;
-  /** Responses that wait for the client to accept more. */
+  /** Responses that are queued because of backpressure. */
   #queue: Iterator<Response>[] = [];
   #isBlocked = false;
   /** The number of events in `#queue`. */
@@ -85,7 +85,10 @@ export class WatchStream implements OpenStream<WatchRequest> {
     this.onClose();
   }
 
-  /** Sends a progress notification to each watch that requested them and has had no event since the last call. */
+  /**
+   * Sends a progress notification to each watch that has `progressNotify` set and has had no event
+   * since the last call.
+   */
   notifyIdleWatches(): void {
     for (const watch of this.#watches.values()) {
       const isUpToDate =
@@ -108,7 +111,7 @@ export class WatchStream implements OpenStream<WatchRequest> {
     this.#send({ watchId: id, created: true });
     const watcher = this.#member.machine.store.watch(request, {
       onEvents: (events, revision) => this.#sendEvents(watch, events, revision),
-      // This is called during a write, which must not wait for watchers to catch up.
+      // Catch up asynchronously, because this callback runs during a write and must not delay it.
       onBehind: () => this.#scheduleCatchUp(watch),
     });
     const watch: Watch = { id, request, watcher, isIdle: true, isReading: false };
@@ -131,13 +134,16 @@ export class WatchStream implements OpenStream<WatchRequest> {
     return checkWatch(request) === undefined ? undefined : etcdError('emptyRange').message;
   }
 
-  /** Returns undefined if the requested ID is in use or reserved. */
+  /**
+   * Returns the ID for a new watch, generating one if `requestedId` is 0. Returns undefined if the
+   * requested ID is in use or reserved.
+   */
   #assignId(requestedId: number): number | undefined {
     if (requestedId === 0) return this.#newId();
     return requestedId === noWatchId || this.#watches.has(requestedId) ? undefined : requestedId;
   }
 
-  /** Generated IDs are never reused. */
+  /** Generates a watch ID, and never the same one twice. */
   #newId(): number {
     while (this.#watches.has(this.#nextId)) this.#nextId += 1;
     this.#nextId += 1;
@@ -153,8 +159,8 @@ export class WatchStream implements OpenStream<WatchRequest> {
   }
 
   /**
-   * A progress response promises that all events up to its revision have been sent, so send it only
-   * if that holds for every watch.
+   * Responds to a progress request, but only if every watch is up to date. The response guarantees
+   * that all events up to its revision have been sent.
    */
   #sendProgress(): void {
     const { revision } = this.#member.machine.store;
@@ -168,8 +174,9 @@ export class WatchStream implements OpenStream<WatchRequest> {
   }
 
   /**
-   * Until the store reaches the watch's start revision, a progress notification would move the
-   * client backward: another member has already sent it everything before that revision.
+   * Returns whether the store has reached the watch's start revision. Until then, no progress
+   * notification may be sent: the client may have come from a member that is further ahead, and
+   * would be set back.
    */
   #hasReachedStart({ request }: Watch): boolean {
     return this.#member.machine.store.revision >= request.startRevision;
@@ -184,7 +191,7 @@ export class WatchStream implements OpenStream<WatchRequest> {
     const finished = whenDone(reading, (result) => {
       watch.isReading = false;
       this.#handleReading(watch, result);
-      // The stream may have become blocked while the read was yielding.
+      // The client may have applied backpressure while the history was being read.
       if (this.#isBlocked) watcher.pause();
       else if (watcher.isBehind) this.#scheduleCatchUp(watch);
     });
@@ -196,7 +203,7 @@ export class WatchStream implements OpenStream<WatchRequest> {
   }
 
   #handleReading(watch: Watch, reading: WatchReadResult): void {
-    // The watch may have been canceled while the read was yielding.
+    // The watch may have been canceled while the history was being read.
     if (this.#watches.get(watch.id) !== watch) return;
     if (reading.kind === 'compacted') {
       this.#watches.delete(watch.id);
@@ -230,7 +237,10 @@ export class WatchStream implements OpenStream<WatchRequest> {
     else this.#write(response);
   }
 
-  /** Fragments are created lazily, as the client accepts them. */
+  /**
+   * Sends queued responses until the client applies backpressure. Fragments are created only when
+   * they are sent.
+   */
   #flushQueue(): void {
     while (!this.#isBlocked && this.#queue.length > 0) {
       const next = this.#queue[0]?.next();
@@ -249,7 +259,10 @@ export class WatchStream implements OpenStream<WatchRequest> {
   }
 }
 
-/** As in etcd, the maximum request size plus 512 KiB. Some clients reject larger messages. */
+/**
+ * The maximum size of a fragment: as in etcd, the maximum request size plus 512 KiB. Some clients
+ * reject larger messages.
+ */
 const fragmentBytesMax = 2 * 1024 * 1024;
 /** An upper bound for the numeric fields and tags of an event. */
 const eventOverheadBytes = 100;

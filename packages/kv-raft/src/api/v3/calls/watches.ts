@@ -1,6 +1,6 @@
-// Tracks a member's Watch streams and other calls that wait for events, which end when the member
-// stops. With quick failover, they also end after a long time without a leader, so that clients
-// move to another member.
+// Tracks a member's Watch streams and other calls that wait for events, and ends them when the
+// member stops. In the 'quick' failover mode, it also ends them after a long time without a leader,
+// so that clients move to another member.
 import type { WatchResponse } from '@corral/etcd3';
 import { GrpcError, grpcStatus } from '@corral/grpc';
 import type { Clock } from '@corral/kit';
@@ -67,7 +67,7 @@ export class Watches {
 
   close(): void {
     for (const timer of this.#timers) timer.cancel();
-    // With etcd's failover, clients just lose their connections and get no error.
+    // In the 'etcd' failover mode, clients just lose their connections, without an error.
     const { failover } = this.#member.backend;
     if (failover === 'quick') this.#waiters.end(etcdError('serverStopped'));
   }
@@ -78,9 +78,10 @@ export class Watches {
 
   #checkLeader(): void {
     const { backend } = this.#member;
-    // In etcd, watches stay silent unless they require a leader, which `LeaderMonitor` handles.
+    // Like etcd, keep watches open without a leader. `LeaderMonitor` ends those that require one.
     if (backend.failover === 'etcd') return;
-    // Go clients give up on "no leader", but move to another member on any other message.
+    // Avoid the message "no leader", on which Go clients give up. On any other message, they
+    // reconnect to another member.
     if (backend.raft.leaderlessMs > this.#leaderlessMs && backend.members().length > 1) {
       this.#waiters.fail(new GrpcError(grpcStatus.unavailable, 'etcdserver: lost the leader'));
     }

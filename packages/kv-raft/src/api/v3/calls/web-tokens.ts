@@ -19,7 +19,7 @@ import type { WebTokenOptions } from '../../../config/auth-token.js';
 export class WebTokenError extends CodedError<'E_AUTH_TOKEN_KEY'> {}
 
 type Signer = {
-  /** Undefined if there is no private key. */
+  /** Signs a token. Undefined if there is no private key. */
   readonly sign: ((text: string) => Buffer) | undefined;
   readonly verify: (text: string, signature: Buffer) => boolean;
 };
@@ -38,7 +38,7 @@ export class WebTokens {
     this.#signer = createSigner(options);
   }
 
-  /** Throws a `GrpcError` if only a public key is configured. */
+  /** Issues a signed token for a user. Throws a `GrpcError` if only a public key is configured. */
   issue({ name, revision }: Requester): string {
     if (this.#signer.sign === undefined) {
       const reason = 'auth: token signing attempted with verify-only key';

@@ -1,5 +1,5 @@
-// Streams the leader of an election and each change of it. If the client is too slow, intermediate
-// changes are skipped, but the latest is always sent.
+// The Observe call, which streams an election's current leader and each change of leader. A slow
+// client may miss intermediate leaders, but always gets the latest.
 import type { LeaderResponse } from '@corral/etcd3';
 import type { Watcher } from '@corral/mvcc';
 import type { Caller } from '../calls/callers.js';
@@ -57,8 +57,8 @@ export class ObserveStream implements OpenStream<{ readonly name: string }> {
   }
 
   /**
-   * Also restarts the watch after a snapshot was installed. Only the current state matters, so
-   * there is no need to catch up.
+   * Starts watching the election's keys. If the watcher falls behind, as after a snapshot is
+   * installed, it is restarted without catching up, because only the current leader matters.
    */
   #watch(): void {
     this.#watcher?.close();

@@ -27,7 +27,10 @@ export function lockCalls({ member, kv }: QueueDependencies, queue: Queue) {
 }
 
 export function electionCalls({ kv }: QueueDependencies, queue: Queue) {
-  /** Sets the value only if the candidate's key still exists, whether it leads or is waiting. */
+  /**
+   * Updates a candidate's value. Fails if its key no longer exists, which means that it is neither
+   * leading nor waiting.
+   */
   const proclaim = async ({ key, rev, lease }: LeaderKey, value: string, caller: Caller) => {
     const requestPut = { key, value, lease, prevKv: false, ignoreValue: false, ignoreLease: false };
     const request = {
@@ -70,9 +73,9 @@ export function electionCalls({ kv }: QueueDependencies, queue: Queue) {
 const preservedCodes: ReadonlySet<number> = new Set([grpcStatus.cancelled, grpcStatus.unavailable]);
 
 /**
- * Replaces error codes with Unknown, because etcd implements these calls with its client library,
- * whose errors lose their codes. Canceled and Unavailable, which tells a client to retry, are
- * preserved.
+ * Wraps the calls so that their errors have the code Unknown, as in etcd, which implements them
+ * with its client library and loses the codes. Canceled and Unavailable (which tells a client to
+ * retry) are kept.
  */
 function withUnknownCodes<Wrapped extends UnaryCalls>(calls: Wrapped): Wrapped {
   const wrapped = Object.entries(calls).map(([name, call]) => {

@@ -1,6 +1,6 @@
-// The wait queue behind locks and elections. Each client has a key under the queue's name, and the
-// oldest key is first. The keys match those of etcd's client library, so both kinds of clients
-// share one queue.
+// The wait queue for locks and elections. Each client creates a key under the queue's name, and the
+// oldest key is first in line. The key layout matches etcd's client library, so clients that use
+// the library share the same queue.
 import { rpcs } from '@corral/etcd3';
 import type { KeyValue, TxnRequest } from '@corral/mvcc';
 import type { Caller } from '../calls/callers.js';
@@ -10,7 +10,7 @@ import { etcdError } from '../calls/errors.js';
 import type { V3Member } from '../calls/v3-member.js';
 import type { Watches } from '../calls/watches.js';
 
-/** The TTL of the lease that is granted to a client that provides none. */
+/** The TTL of the lease that is created when a request specifies none. */
 const defaultLeaseTtlSeconds = 60;
 const noBytes = new Uint8Array(0);
 
@@ -31,8 +31,8 @@ export class Queue {
   }
 
   /**
-   * Adds the client to the queue. If it already has an entry, that entry keeps its value. The same
-   * transaction reads the queue, so that a client without read permission cannot enter it.
+   * Adds the client to the queue, unless it already has an entry, which then keeps its value. The
+   * transaction also reads the queue, so that a client needs read permission to enter it.
    */
   async enter(name: string, requestedLease: bigint, value: string, caller: Caller) {
     const lease = requestedLease === 0n ? await this.#grantLease(caller) : requestedLease;
@@ -49,7 +49,8 @@ export class Queue {
     );
     const [existing, leader] = txn.responses.map(({ responseRange }) => responseRange?.kvs[0]);
     const rev = existing?.createRevision ?? txn.header.revision;
-    // The client already holds the lock, and canceling this call must not release it.
+    // If the client already holds the lock, it skips waiting, so that canceling this call cannot
+    // release the lock.
     const isHeld = existing !== undefined && leader?.key === key;
     return { entry: { key, rev, lease }, existing, isHeld, header: txn.header };
   }
@@ -66,7 +67,8 @@ export class Queue {
       if (predecessor === undefined) break;
       await this.#waitForChange([predecessor.key, entry.key], client);
     }
-    // The lease may have expired without this member having applied that yet.
+    // Catch up with the leader first, because the lease may have expired without this member
+    // knowing it yet.
     if (!client.isGone) await this.#dependencies.member.catchUp();
     if (!client.isGone) return this.#exists(entry);
     await this.leave(entry, client.caller);

@@ -31,8 +31,8 @@ export class Alarms {
   }
 
   /**
-   * Activates or deactivates an alarm and returns it. Returns nothing if there was no alarm to
-   * deactivate, or if the kind is unknown and so has no name.
+   * Activates or deactivates an alarm, and returns it in a list. The list is empty if the alarm
+   * kind is unknown, or if there was no such alarm to deactivate.
    */
   apply({ action, memberId, alarm }: AlarmRequest): readonly AlarmMember[] {
     const isKnown = alarm === alarmKind.noSpace || alarm === alarmKind.corrupt;
@@ -51,8 +51,7 @@ export class Alarms {
   }
 
   encode(): Uint8Array {
-    // The leading byte keeps the chunk nonempty, because an empty chunk ends the machine's snapshot
-    // section.
+    // Add a leading byte, because an empty chunk would end this machine's section of the snapshot.
     return Buffer.concat([Buffer.from([1]), alarmResponse.encode({ alarms: this.#alarms })]);
   }
 

@@ -1,5 +1,5 @@
-// Applies user, role and login commands from the log. A change is logged as the client sent it,
-// except that passwords are replaced by their hashes.
+// Applies user, role and login commands from the Raft log. The log holds the client's original
+// request, except that passwords are replaced by their hashes.
 import { internalAuthenticateRequest, rpcs } from '@corral/etcd3';
 import type { RpcName } from '@corral/etcd3';
 import type { AuthError, AuthStore } from '@corral/mvcc';
@@ -43,8 +43,8 @@ export type AuthChangeName = keyof typeof changes;
 export const authChangeNames = Object.keys(changes) as readonly AuthChangeName[];
 
 /**
- * Returns a function that applies the command, or undefined if it is not an auth change. Only the
- * decoding can throw.
+ * Decodes an auth command into a function that applies it, or returns undefined for other commands.
+ * Decoding may throw, but the returned function does not.
  */
 export function decodeAuthChange(
   type: number,

@@ -28,7 +28,10 @@ export function isValidCommand(command: V3Command): boolean {
 
 const isInt64List = (bytes: Uint8Array): boolean => bytes.length % 8 === 0;
 
-/** Request limits are not checked here. The member that received the request has applied its own. */
+/**
+ * The validator for each command type. Request limits are not checked here, because the member that
+ * received the request has already enforced them.
+ */
 const checks: ReadonlyMap<number, (bytes: Uint8Array) => boolean> = new Map([
   [commandType.put, (bytes) => checkPut(putRequest.decode(bytes)) === undefined],
   [

@@ -57,8 +57,8 @@ export function wrapWithSender(
 type UnwrappedCommand = V3Command & {
   readonly requester: Requester;
   /**
-   * True if the command names no sender. It comes from a member itself, or from a client of a
-   * member on which auth was disabled.
+   * True if the command has no sender. It was either proposed by a member itself, or received while
+   * auth was disabled.
    */
   readonly isAnonymous: boolean;
 };
@@ -66,8 +66,8 @@ type UnwrappedCommand = V3Command & {
 export function unwrapSender(command: V3Command): UnwrappedCommand {
   const { bytes } = command;
   if (command.type !== commandType.withSender) {
-    // Avoid a spread here. With more properties after one, V8 creates new hidden classes on each
-    // call, which only a full GC frees.
+    // Avoid object spread here. If properties follow a spread, V8 creates new hidden classes on
+    // each call, and only a full GC frees them.
     return { requester: anonymous, isAnonymous: true, type: command.type, bytes };
   }
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);

@@ -21,15 +21,18 @@ export class LeaseTimes {
     this.#expiries.delete(id);
   }
 
-  /** Gives each lease its full TTL, because a snapshot does not record renewal times. */
+  /**
+   * Restores the leases of a snapshot. Each gets its full TTL, because a snapshot does not record
+   * renewal times.
+   */
   restore(leases: readonly Lease[]): void {
     this.#expiries.clear();
     for (const { id, grantedTtl } of leases) this.granted(id, grantedTtl);
   }
 
   /**
-   * Handles a leader change `leaderAgeMs` ago. Leases that were last renewed before it get their
-   * full TTL plus `extraMs`, counted from the change.
+   * Extends leases after a leader change that happened `leaderAgeMs` ago. Each lease that has not
+   * been renewed since gets its full TTL plus `extraMs`, counted from the change.
    */
   promoted(leases: readonly Lease[], leaderAgeMs: number, extraMs: number): void {
     const leaderSince = this.#clock.now() - leaderAgeMs;

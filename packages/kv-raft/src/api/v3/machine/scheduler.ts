@@ -10,7 +10,7 @@ export class Scheduler {
   readonly #defer: (run: () => void) => void;
   readonly #onFinished: () => void;
   readonly #queue: (() => void)[] = [];
-  /** True if long-running work has started in this iteration. Further work must then queue. */
+  /** True if a long task has already started in this event-loop iteration. Further tasks must then queue. */
   #hasStartedWork = false;
 
   /** `defer` runs a function after pending I/O has been processed. */
@@ -25,7 +25,8 @@ export class Scheduler {
    * work is abandoned if the client cancels.
    */
   run<Value>(steps: Generator<undefined, Value>, client?: Cancelable): Value | Promise<Value> {
-    // Run only one first step at once, because many requests may arrive in the same iteration.
+    // Start at most one long task per event-loop iteration, because many requests may arrive in the
+    // same one.
     if (!this.#hasStartedWork) {
       const first = steps.next();
       if (first.done === true) return first.value;

@@ -3,7 +3,7 @@ import { DatabaseFile } from '@corral/etcd3';
 import type { DatabaseContent, StoredRevision } from '@corral/etcd3';
 import type { V3Machine } from './v3-machine.js';
 
-/** The amount of work that is done before yielding to the event loop. */
+/** The number of pages to process before yielding to the event loop. */
 const pagesPerStep = 2_000;
 const revisionsPerStep = 5_000;
 
@@ -12,8 +12,9 @@ type Content = Omit<DatabaseContent, 'progress'> & {
 };
 
 /**
- * `progress` is the position in the Raft log, and `pause` yields to the event loop. `members` is
- * given only for a member's database, not for a snapshot.
+ * Builds an etcd database file from the store. `progress` is the applied position in the Raft log,
+ * and `pause` yields to the event loop. `members` is needed for a member's data directory, but not
+ * for a snapshot.
  */
 export async function buildDatabaseFile(
   machine: Pick<V3Machine, 'store' | 'auth' | 'scheduler'>,
@@ -28,7 +29,10 @@ export async function buildDatabaseFile(
   return file;
 }
 
-/** Collects a consistent view, regardless of writes and compactions between the steps. */
+/**
+ * Collects the revisions, leases and auth data as of one moment, even if writes and compactions
+ * happen between the steps.
+ */
 function* collectContent({
   store,
   auth,
@@ -44,7 +48,8 @@ function* collectContent({
   for (const kv of yield* store.versionsInParts()) {
     // `sub` numbers the changes within one revision.
     const sub = previous?.kv.modRevision === kv.modRevision ? previous.sub + 1 : 0;
-    // The empty key marks a bumped revision, which etcd does not store as a deletion. (MvccStore.leaveOutRevisions)
+    // An empty key is the marker of a revision bump (see `MvccStore.leaveOutRevisions`). etcd does
+    // not store that marker as a deletion.
     const isBump = kv.key === '' && kv.modRevision === currentRevision;
     previous = { sub, deleted: kv.version === 0 && !isBump, kv };
     if (revisions.push(previous) % revisionsPerStep === 0) yield;

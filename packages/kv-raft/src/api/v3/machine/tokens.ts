@@ -1,5 +1,5 @@
-// The simple tokens of logged-in users. Tokens are replicated through the log. As in etcd, each
-// member expires a token on its own when it has not been used there for the TTL.
+// The simple tokens of logged-in users, which are replicated through the Raft log. As in etcd,
+// expiry is local: each member drops a token that has not been used on that member for the TTL.
 import type { Clock } from '@corral/kit';
 
 /** The default of `--auth-token-ttl`. */
@@ -10,7 +10,7 @@ type Login = { readonly name: string; readonly expiresAt: number };
 export class Tokens {
   readonly #clock: Clock;
   readonly #ttlMs: number;
-  /** Ordered by expiry time. */
+  /** The logins by token, ordered by expiry time. */
   readonly #logins = new Map<string, Login>();
 
   constructor(clock: Clock, ttlSeconds = defaultTokenTtlSeconds) {

@@ -62,7 +62,7 @@ export class V3Machine implements Machine {
     this.leaseTimes = new LeaseTimes(clock);
     this.tokens = new Tokens(clock, tokenSeconds);
     this.#defer = defer;
-    // Compaction is held back by open reads, so resume it whenever one finishes.
+    // Compaction pauses while reads are in progress, so resume it whenever one finishes.
     this.scheduler = new Scheduler(defer, () => this.#continueCompaction());
   }
 
@@ -99,7 +99,8 @@ export class V3Machine implements Machine {
       if (firstStep.done === true) return this.#reportApplied(command, firstStep.value, startedAt);
       return new LongCommand(this.#finishSteps(command, result, startedAt));
     } catch (error) {
-      // A command is decoded before it changes anything, so this is a clean no-op.
+      // Treat an undecodable command as a no-op. This is safe, because decoding happens before any
+      // state changes.
       if (error instanceof WireError) return noOpResult;
       throw error;
     }
@@ -111,7 +112,7 @@ export class V3Machine implements Machine {
     return new Promise((resolve) => this.#compactionWaiters.push(resolve));
   }
 
-  /** The snapshot's chunks are, in order: the alarms, the users and roles, and the store. */
+  /** Starts a snapshot. Its chunks hold the alarms, then the users and roles, then the store. */
   beginSnapshot(): SnapshotInProgress {
     const source = this.store.beginSnapshot();
     const leadingChunks = [this.alarms.encode(), ...encodeAuthChunks(this.auth)];
@@ -152,8 +153,8 @@ export class V3Machine implements Machine {
     { index, term }: Entry,
   ): MachineResult | ApplySteps {
     const { store, access } = this;
-    // Members compact and raise alarms on their own, without a sender. The same commands from a
-    // client always have one.
+    // Compaction and alarm commands require root, unless they have no sender, which means that a
+    // member proposed them itself. A client's command of these types always has a sender.
     const checkAdmin = () => (isAnonymous ? undefined : this.auth.refusalOfRoot(requester));
     this.#lastAppliedIndex = index;
     switch (type) {
@@ -192,7 +193,7 @@ export class V3Machine implements Machine {
         const [proposalTerm, leaderAppliedIndex = 0n, ...ids] = decodeNumbers(bytes);
         // Ignore an expiry from a deposed leader, which may have missed later renewals.
         if (proposalTerm !== BigInt(term)) return noOpResult;
-        // Spare the leases whose renewal was still in the log when the leader proposed the expiry.
+        // Keep the leases whose renewal the leader had not applied yet when it proposed the expiry.
         return this.#revoke(
           ids.filter((id) => (store.lease(id)?.renewedAt ?? 0) <= leaderAppliedIndex),
         );
@@ -220,7 +221,7 @@ export class V3Machine implements Machine {
 
   *#finishSteps(command: V3Command, steps: ApplySteps, startedAt: number): ApplySteps {
     const result = yield* steps;
-    // Compaction was held back by this command.
+    // Resume compaction, which was paused while this command ran.
     this.#continueCompaction();
     return this.#reportApplied(command, result, startedAt);
   }
@@ -252,7 +253,7 @@ export class V3Machine implements Machine {
     return this.store.revokeInParts(ids);
   }
 
-  /** Returns the lease's TTL in seconds, or 0 if it does not exist. */
+  /** Renews a lease and returns its TTL in seconds, or 0 if it does not exist. */
   #renew(id: bigint, index: number): number {
     const lease = this.store.lease(id);
     if (lease === undefined) return 0;

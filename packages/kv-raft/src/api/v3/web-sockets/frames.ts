@@ -33,12 +33,16 @@ type FrameHeader = {
 export class FrameReader {
   /** An incomplete header or control frame, kept until the rest arrives. */
   #buffered: Buffer = noBytes;
-  /** The data frame whose payload is being received. `#payloadOffset` counts the bytes so far. */
+  /** The data frame whose payload is being received. */
   #currentFrame: FrameHeader | undefined;
+  /** The number of payload bytes of `#currentFrame` that have been received. */
   #payloadOffset = 0;
   #isInMessage = false;
 
-  /** Yields the frames in `bytes`, which is unmasked in place. Throws `FrameError` after the last valid frame. */
+  /**
+   * Parses `bytes`, unmasking them in place, and yields the frames. On an invalid frame, throws
+   * `FrameError` after yielding the earlier ones.
+   */
   *read(bytes: Buffer): Generator<Frame> {
     let rest = this.#buffered.length === 0 ? bytes : Buffer.concat([this.#buffered, bytes]);
     this.#buffered = noBytes;
@@ -80,7 +84,7 @@ export class FrameReader {
     }
   }
 
-  /** Returns undefined if the header is incomplete. */
+  /** Parses a frame header. Returns undefined if it is incomplete. */
   #readHeader(bytes: Buffer): FrameHeader | undefined {
     const [first, second] = bytes;
     if (first === undefined || second === undefined) return undefined;

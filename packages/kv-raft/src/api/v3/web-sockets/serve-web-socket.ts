@@ -56,8 +56,8 @@ export function serveWebSocket(
 }
 
 /**
- * Starts the in-memory POST request that stands in for the WebSocket. Only the token is taken from
- * the handshake's headers.
+ * Starts the in-memory POST request through which a WebSocket's messages reach the gateway. Of the
+ * handshake's headers, only the auth token is forwarded.
  */
 function startGatewayRequest(
   handler: RequestListener,
@@ -75,7 +75,7 @@ function startGatewayRequest(
     method: 'POST',
     headers,
   });
-  // A stream may send responses before it receives its first request.
+  // Send the headers now, because a stream may respond before it receives its first request.
   gatewayRequest.flushHeaders();
   return gatewayRequest;
 }

@@ -3,7 +3,8 @@ import { exchange, get, listMembers } from '../../../support/exchange.js';
 import type { RawResponse, ListedMember } from '../../../support/exchange.js';
 import { sharedMember, startSingleMember } from '../../../support/member.js';
 
-// The strict check keeps these tests from costing the single-member cluster its quorum.
+// --strict-reconfig-check rejects membership changes that would cost the shared single-member
+// cluster its quorum.
 const member = sharedMember(['--strict-reconfig-check']);
 
 function send(method: string, path: string, body: string | Buffer): Promise<RawResponse> {
@@ -98,7 +99,8 @@ describe('a cluster without --strict-reconfig-check', () => {
     const path = '/v2/members';
     const body = '{"peerURLs":["http://127.0.0.1:9"],"name":"ignored"}';
 
-    // After the addition, quorum needs both members, and one is not running.
+    // Adding the member costs the cluster its quorum, because both members are then needed and the
+    // new one is not running.
     const added = await exchange(lenient.url, { method: 'POST', path, headers, body });
     const { id } = JSON.parse(added.body) as ListedMember;
     const unknownRemoval = await exchange(lenient.url, { method: 'DELETE', path: `${path}/00abc` });

@@ -1,5 +1,4 @@
-// Profiles over HTTP. They are served only if enabled, one at a time, in formats that Node's tools
-// read.
+// Tests the profiling endpoints under /debug/pprof.
 import { request } from 'node:http';
 import { describe, expect, it } from 'vitest';
 import { poll, systemClock } from '@corral/kit';
@@ -81,7 +80,8 @@ describe('/debug/pprof', () => {
       },
     );
 
-    // A heap snapshot takes seconds of CPU time, so it is covered in process/heap-snapshot.test.ts.
+    // The heap snapshot is tested in process/heap-snapshot.slow.test.ts, because it takes seconds
+    // of CPU time.
     it.each([
       ['', 200],
       ['profile?seconds=0', 400],

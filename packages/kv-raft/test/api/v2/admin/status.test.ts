@@ -131,7 +131,7 @@ describe('the status endpoints', () => {
       sets: increase('etcd_store_writes_total{action="set"}'),
       failedCreates: increase('etcd_store_writes_failed_total{action="create"}'),
       watches: increase('etcd_store_watch_requests_total'),
-      // The GETs of the key and of /metrics count, but the watch does not.
+      // Expect two GETs: the key and the first /metrics request. The watch is not timed.
       gets: increase('etcd_http_successful_duration_second_count{method="GET"}'),
     }).toEqual({
       received: 2,

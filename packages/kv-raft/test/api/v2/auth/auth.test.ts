@@ -1,5 +1,5 @@
-// v2 auth over HTTP: hostile requests, restarts and public endpoints. The comparisons with etcd's
-// responses are in sequences/auth-*.txt.
+// Tests v2 auth over HTTP with malicious paths, restarts and public endpoints. The responses are
+// compared with etcd's in sequences/auth-*.txt.
 import { beforeAll, describe, expect, it } from 'vitest';
 import { encodeUser } from '../../../../src/auth/auth-data.js';
 import { createAuthBackend, setKeyCommand } from '../../../support/auth-backend.js';

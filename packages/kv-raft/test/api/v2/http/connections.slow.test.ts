@@ -1,4 +1,4 @@
-// Which connections are kept and which are closed when the connection limit is reached.
+// Tests which connections are kept and which are closed when the connection limit is reached.
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { IncomingMessage, ServerResponse } from 'node:http';
@@ -67,7 +67,8 @@ describe('a burst of connections', () => {
     const { url } = await startListener({});
     const { port } = new URL(url);
 
-    // This process blocks on the child, so it accepts no connections meanwhile.
+    // The server cannot accept any connections during this synchronous call, because it runs in the
+    // same process.
     const connectedCount = execFileSync(process.execPath, [
       '-e',
       connectManyScript,
@@ -164,7 +165,7 @@ describe('the connection limit', () => {
     first.socket.destroy();
     await first.closed;
 
-    // The server notices the close slightly later.
+    // Retry, because the server notices the closed connection slightly later than the client.
     let response = await get(url, '/').catch(() => undefined);
     while (response === undefined) response = await get(url, '/').catch(() => undefined);
     expect(response.body).toBe('here');

@@ -1,5 +1,5 @@
-// The error responses that clients get when the member cannot execute their requests. The tests use
-// a stub backend.
+// Tests the error responses that clients get when the member cannot execute their requests. The
+// backend is a stub.
 import { describe, expect, it } from 'vitest';
 import type { MemberRejection, RequestFailure } from '../../../../src/member/common/backend.js';
 import { exchange, get } from '../../../support/exchange.js';

@@ -1,5 +1,5 @@
-// Which requests take the fast path and which go through Node's server, and that both produce the
-// same responses.
+// Tests which requests take the fast path and which go through Node's server, and that both produce
+// the same responses.
 import { once } from 'node:events';
 import { createServer, request as httpRequest } from 'node:http';
 import { connect } from 'node:net';
@@ -26,14 +26,14 @@ const seed = Number(process.env['FUZZ_SEED'] ?? randomPrng().below(2 ** 31));
 
 type TestServer = {
   readonly port: number;
-  /** The requests that the fast path handled, and those that Node's server handled. */
+  /** The requests that the fast path handled. */
   readonly fastRequests: FastPathRequest[];
   readonly nodeRequests: string[];
   /** The timeout that each socket had when it was passed to Node. */
   readonly timeoutsMs: (number | undefined)[];
   /** The number of responses that have been flushed. */
   readonly flushedCount: () => number;
-  /** Starts closing connections after their response. */
+  /** Makes the server close each connection after its next response. */
   readonly drain: () => void;
   /** Sets the idle timeout of the open connections. */
   readonly setIdleTimeout: (limitMs: number) => void;
@@ -250,7 +250,7 @@ describe('a connection', () => {
   });
 });
 
-/** A handler whose responses the test sends by calling `responders`. */
+/** Creates a handler whose responses stay pending until the test calls the matching function in `responders`. */
 function manualResponses(): {
   readonly responders: ((body?: string) => void)[];
   readonly respond: FastPathHandler['answer'];
@@ -306,7 +306,7 @@ describe('a request pipelined after a pending one', () => {
     client.send(putRequest);
     await expect.poll(() => responders.length).toBe(1);
 
-    // More than the kernel's socket buffers hold.
+    // The response must be larger than the kernel's socket buffers, so that it cannot be flushed.
     const bytes = 16 * 1024 * 1024;
     client.send(putRequest);
     await waitUntilReceived(fixture);
@@ -345,7 +345,7 @@ describe('a request pipelined after a pending one', () => {
     const bodies = await client.waitForResponses(3_001);
 
     expect(bodies.indexOf('late')).toBe(10);
-    // If a request was split across TCP reads, Node handled it and all later ones.
+    // If a request was split across TCP reads, Node's server handled it and all later ones.
     const nodeUrls = fixture.nodeRequests.slice(1).map((line) => line.replace('GET ', ''));
     expect([...handledUrls, ...nodeUrls].filter((url) => url !== '/v2/keys/a')).toEqual(urls);
   });
@@ -358,7 +358,7 @@ async function waitUntilReceived({ port }: TestServer): Promise<void> {
   await other.waitForResponses(1);
 }
 
-/** Returns the raw status, headers and body, with the headers that always differ masked. */
+/** Sends a request and returns the raw status, headers and body. Headers that differ between members are masked. */
 function sendRequest(
   url: string,
   { method, path, headers, body }: RawRequest,
@@ -390,7 +390,7 @@ function sendRequest(
         response.destroy();
       };
       response.on('end', done);
-      // For a watch, compare only the head.
+      // A watch response does not end, so compare only its status and headers.
       if (method === 'GET' && path.includes('wait') && statusCode === 200) done();
     });
     request.end(body);
@@ -438,8 +438,8 @@ describe('a watch', () => {
       await once(client.socket, 'data');
     }
 
-    // Shorten the timeout only now, because on a busy machine the requests may take longer than
-    // that to arrive.
+    // Shorten the idle timeout only after both watches are open. On a busy machine, it could
+    // otherwise expire before their requests arrive.
     fixture.setIdleTimeout(20);
     pipeliningWatcher.send(getRequest);
     await once(pipeliningWatcher.socket, 'close');
@@ -483,7 +483,8 @@ describe('a watch', () => {
     client.send(watchRequest('wait=true&stream=true'));
     await once(client.socket, 'data');
     client.socket.pause();
-    // More than the kernel's socket buffers hold, so 'drain' fires long after the watch has ended.
+    // Write more than the kernel's socket buffers hold, so that data is still unflushed when the
+    // watch ends.
     readers[0]?.write(Buffer.alloc(16 * mebibyte, 'x'));
     readers[0]?.end();
     client.send(putRequest);

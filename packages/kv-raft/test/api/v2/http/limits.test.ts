@@ -1,5 +1,5 @@
-// The -limit-* flags. Each test sends a request that exceeds a limit, both to a member with the
-// limit and to one without.
+// Tests the -limit-* flags. Most tests send the same oversized request to a member with the limit
+// and to one without it.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { exchange, sendForm, get, open, parseV2Response } from '../../../support/exchange.js';
 import type { RawRequest } from '../../../support/exchange.js';

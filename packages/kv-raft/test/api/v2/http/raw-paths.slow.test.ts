@@ -1,5 +1,5 @@
-// Unescaped bytes in paths and queries, as typed in a terminal. They are sent by every route: the
-// fast path, Node's server (forced by an extra header or an earlier request), and both over TLS.
+// Tests paths and queries that contain unescaped non-ASCII bytes, as typed in a terminal. Each test
+// runs through the fast path and through Node's server, with and without TLS.
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';

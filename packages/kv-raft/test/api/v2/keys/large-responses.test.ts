@@ -1,4 +1,5 @@
-// Streamed listings: backpressure, fair scheduling, eviction, and the bytes that a client receives.
+// Tests streamed listings: backpressure, fair scheduling, eviction, and the bytes that a client
+// receives.
 import { Writable } from 'node:stream';
 import { ManualClock } from '@corral/kit/testing';
 import { Store } from '@corral/store';
@@ -54,7 +55,7 @@ class SlowReader implements WatchReader {
   }
 
   onGone(): void {
-    // Only watches use this.
+    // Not needed for listings: only watches use this callback.
   }
 
   /** Consumes everything that has been written so far. */

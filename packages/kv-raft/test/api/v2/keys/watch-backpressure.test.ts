@@ -30,7 +30,7 @@ function takeSnapshot(store: Store): Uint8Array[] {
   return chunks;
 }
 
-/** Longer than the last event. */
+/** How much of the end of the response is searched. It must be longer than the last event. */
 const tailLengthMax = 20_000;
 
 /** Starts a watch, and returns the HTTP chunks of its response up to the one that contains `lastText`. */
@@ -44,8 +44,8 @@ async function watchChunks(
   const socket = connect({ host: hostname, port: Number(port) });
   socket.write(`GET ${path} HTTP/1.1\r\nHost: a\r\n\r\n`);
   let text = '';
-  // Search only the tail. Searching the whole response after each read could take a minute on a
-  // busy machine.
+  // Search only the end of the response. Searching all of it after each read could take a minute on
+  // a busy machine.
   let tail = '';
   for await (const data of socket) {
     if (text === '') trigger();

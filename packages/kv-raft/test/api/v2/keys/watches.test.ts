@@ -14,7 +14,7 @@ import { sharedMember, startSingleMember } from '../../../support/member.js';
 
 const member = sharedMember();
 
-/** Keep-alive connections use the fast path, and others go through Node's server. */
+/** Opens a watch. A keep-alive connection uses the fast path, and any other goes through Node's server. */
 function watch(path: string, connection = 'keep-alive'): Promise<IncomingMessage> {
   const headers = { Connection: connection };
   return open(member.url, { method: 'GET', path: `/v2/keys${path}`, headers });

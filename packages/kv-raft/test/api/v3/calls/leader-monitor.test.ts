@@ -13,7 +13,10 @@ const leaderRequiringCaller: Caller = {
   metadata: { get: (name) => (name === 'hasleader' ? 'true' : undefined) },
 };
 
-/** Offers one unary call and one stream, on a member that has a leader until `loseLeader` is called. */
+/**
+ * Creates a fake member that serves one unary call and one stream. It has a leader until
+ * `loseLeader` is called.
+ */
 function createFixture(failover: Failover) {
   const clock = new ManualClock();
   let lostAt: number | undefined;

@@ -1,4 +1,4 @@
-// The response to a lease renewal.
+// Tests the response to a lease renewal.
 import { expect, it } from 'vitest';
 import { keepAliveCall } from '../../../../src/api/v3/calls/lease-calls.js';
 import { anonymousCaller } from '../../../support/anonymous-caller.js';
@@ -12,7 +12,7 @@ it('reports a revision from before the renewal, at which the lease still existed
     callers: { streamAuthenticator: () => () => undefined },
     header: (revision: number) => ({ revision }),
   };
-  // A revocation is applied together with the renewal.
+  // Simulate a revocation that is applied right after the renewal, and raises the revision.
   const renew = (): Promise<number> => Promise.resolve(60).finally(() => (store.revision = 8));
   const leaseManager: unknown = { register: () => () => undefined, renew };
 

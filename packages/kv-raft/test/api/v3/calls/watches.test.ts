@@ -1,5 +1,5 @@
-// Watch streams over time: progress notifications for idle watches, and failing streams on a member
-// that has lost its leader.
+// Tests the timers of watch streams: progress notifications for idle watches, and closing streams
+// when the member has no leader.
 import type { Sparse, WatchCreateRequest, WatchResponse } from '@corral/etcd3';
 import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';

@@ -30,7 +30,7 @@ async function startLockService() {
   const leases = leaseCalls(member, { prng: seededPrng(1), ttlMin: 2 });
   const dependencies = { member, kv: kvCalls(member), leases, watches };
   const calls = lockCalls(dependencies, new Queue(dependencies));
-  /** Resolves to the response or the error. */
+  /** Requests the lock, and resolves to the response or the error. */
   const requestLock = (lease: bigint, caller: Caller) => {
     const pending = calls.lock({ name: 'l', lease }, Buffer.alloc(0), caller);
     return testCluster.waitFor(pending.catch((error: unknown) => error));

@@ -1,4 +1,4 @@
-// How the scheduler interleaves the steps of long-running work, and how the work is canceled.
+// Tests how the scheduler interleaves and cancels long-running tasks.
 import { expect, it } from 'vitest';
 import { Scheduler } from '../../../../src/api/v3/machine/scheduler.js';
 

@@ -1,4 +1,4 @@
-// The database file for `etcdctl snapshot save`, which is built while other clients write.
+// Tests the database file for `etcdctl snapshot save`, which is built while other clients write.
 import { ManualClock } from '@corral/kit/testing';
 import { deleteRangeRequest, putRequest } from '@corral/etcd3';
 import { expect, it } from 'vitest';

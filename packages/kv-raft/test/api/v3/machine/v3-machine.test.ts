@@ -1,4 +1,4 @@
-// The v3 machine's state besides the store, and its snapshots.
+// Tests the v3 state machine's snapshots, alarms, lease expiry and compaction.
 import { deleteRangeRequest, putRequest, rpcs } from '@corral/etcd3';
 import { ManualClock } from '@corral/kit/testing';
 import * as fc from 'fast-check';

@@ -5,7 +5,7 @@ import { startEtcd, readVersion } from '../../../support/programs.js';
 import { runScenario, scenarios } from './scenarios.js';
 
 const version = readVersion('etcd');
-// Some 3.5 builds already have that gateway.
+// Some 3.5 builds already have the JSON gateway of 3.6.
 const mayHaveNewGateway = /^3\.[5-9]\./.test(version);
 if (!mayHaveNewGateway) console.log(`etcd is "${version}" here: skipping the WebSocket comparison`);
 
@@ -18,7 +18,7 @@ it.runIf(mayHaveNewGateway)('gets the same WebSocket responses from etcd', async
   }
 
   for (const [label, path, ...steps] of scenarios) {
-    // The wording of frame errors depends on etcd's WebSocket library.
+    // Ignore the reason in protocol errors, because its wording depends on etcd's WebSocket library.
     const normalize = (transcript: unknown): string =>
       JSON.stringify(transcript).replace(/(close 1002)[^"]*/g, '$1');
     expect(normalize([label, await runScenario(etcd.url, path, steps)])).toBe(

@@ -20,7 +20,10 @@ const protocolErrorStep = (frame: OutgoingFrame, reason: string): Step => [
   'end',
 ];
 
-/** The scenarios run in order on a fresh cluster. */
+/**
+ * Each scenario has a label, a path and steps. They must run in order on a fresh cluster, because
+ * later ones read earlier writes.
+ */
 export const scenarios: readonly Scenario[] = [
   ['a write', '/v3/kv/put', ['{"key":"YQ==","value":"MQ=="}', 'text {"header":{}}', 'end']],
   ['a read', '/v3/kv/range', [rangeRequest, rangeResponse, 'end']],
@@ -129,7 +132,10 @@ export const scenarios: readonly Scenario[] = [
   ],
 ];
 
-/** Runs the steps and returns the actual responses in the same form, with response headers blanked. */
+/**
+ * Sends the steps, and returns them with the responses that actually arrived. The `header` field of
+ * each response is emptied, because its IDs and revision vary.
+ */
 export async function runScenario(
   url: string,
   path: string,
