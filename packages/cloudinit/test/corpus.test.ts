@@ -43,7 +43,7 @@ it.each(caseNames)('reports the expected findings for %s', (name) => {
   expect(actual).toBe(readFileSync(goldenPath, 'utf8'));
 });
 
-it('has a case for each rule', () => {
+it('has a corpus file that triggers each rule', () => {
   const allGoldens = caseNames
     .map((name) => readFileSync(join(corpusDir, `${name}.txt`), 'utf8'))
     .join('\n');

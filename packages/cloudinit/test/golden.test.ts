@@ -44,7 +44,7 @@ describe.each(['central', 'worker', 'core-01'])('examples/article/%s.yaml', (nam
     expectGolden(`${name}.plan.txt`, `${steps.map(formatStep).join('\n')}\n`);
   });
 
-  it('writes the expected file tree under a root, and is idempotent', async () => {
+  it('writes the expected files, and changes nothing when applied again', async () => {
     using dir = temporaryDir();
     writeFileIn(dir.path, 'usr/share/coreos/update.conf', 'GROUP=stable\n');
 

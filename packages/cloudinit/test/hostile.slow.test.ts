@@ -181,7 +181,7 @@ describe('hostile user-data', () => {
     );
   });
 
-  it('decompresses files only until their shared size limit is reached', () => {
+  it('rejects a compressed file once all files together exceed the size limit', () => {
     const gzipped = gzipSync(Buffer.alloc(40 * 1024 * 1024)).toString('base64');
     const fileEntry = (name: string, content: string): string =>
       `  - {path: /${name}, encoding: gzip+base64, content: ${content}}\n`;

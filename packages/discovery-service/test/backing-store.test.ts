@@ -80,7 +80,7 @@ it('accepts requests while its startup check of the store is pending', async () 
   expect(outcomes).toEqual(['status 200']);
 });
 
-it("times out on a hanging store before etcd's 5 s limit", async () => {
+it("returns 503 for a hanging store before the client's 5 s timeout", async () => {
   const timeout = new AbortController();
   const store = await startCheckedStore(() => timeout.abort());
   const { url } = await startService({ etcd: store.url });
@@ -107,7 +107,7 @@ it('aborts the response when the store aborts it', async () => {
 });
 
 it.each(['before', 'after'])(
-  'closes the store connection when the client disconnects %s the response head',
+  'closes the store connection when the client disconnects %s the response headers',
   async (when) => {
     let hasRequest = false;
     const store = await startCheckedStore((_request, response) => {
@@ -127,7 +127,7 @@ it.each(['before', 'after'])(
   },
 );
 
-it('ends an idle long poll with an empty body after five minutes, so that etcd polls again', async () => {
+it('ends an idle long poll with an empty body after five minutes', async () => {
   const clock = new ManualClock();
   const store = await startCheckedStore((_request, response) => response.flushHeaders());
   const { url } = await startService({ etcd: store.url, clock });

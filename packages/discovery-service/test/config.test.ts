@@ -10,7 +10,7 @@ const parseOrError = (line: string, environment: Record<string, string> = {}): u
   }
 };
 
-it("uses the original's defaults, with an embedded store", () => {
+it('defaults to port 8087 and an embedded store', () => {
   expect(parseOrError('')).toEqual({
     listen: { host: '0.0.0.0', port: 8087 },
     plain: undefined,

@@ -52,7 +52,7 @@ const waitUntilHealthy = (url: string): Promise<true> =>
   );
 
 describe.runIf(hasEtcd)('with real etcd processes', () => {
-  it('bootstraps three members through a token, and makes a fourth a proxy', async () => {
+  it('bootstraps three members with a token, and a fourth falls back to proxy mode', async () => {
     const dir = makeTestDir();
     const { url } = await startService({ tokens: [{ name: 'trio', size: 3 }] });
     const args = ['--discovery', `${url}/trio`];

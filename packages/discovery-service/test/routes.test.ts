@@ -25,7 +25,7 @@ beforeAll(async () => {
 const registrationValue = (n: number): string => `n${n}=http://10.0.0.${n}:2380`;
 
 describe('request paths', () => {
-  it('accepts non-ASCII bytes, as terminals send them, on both listeners', async () => {
+  it('accepts unencoded non-ASCII bytes on both listen addresses', async () => {
     const { url, plainUrl = '' } = await startService({ plain: { host: '127.0.0.1', port: 0 } });
     const token = await createToken(url);
     const raw = Buffer.from(`/${token}/日`).toString('latin1');
@@ -56,14 +56,14 @@ describe('/new', () => {
     ['/new?size=03', '', '3'],
     ['/new?size=%2B5', '', '5'],
     ['/new?size=3', 'size=7', '7'],
-  ])('gives %s with the form %j the size %s', async (path, body, size) => {
+  ])('creates a token from %s and the form %j with size %s', async (path, body, size) => {
     const { body: text } = await sendRequest(url, path, { method: 'POST', body });
     const stored = await sendRequest(url, `${text.slice(url.length)}/_config/size`);
 
     expect(JSON.parse(stored.body)).toMatchObject({ node: { value: size } });
   });
 
-  it("rejects invalid sizes, with Go's wording for syntax errors, and warns about even sizes", async () => {
+  it('rejects invalid sizes, and warns about even sizes', async () => {
     const responses = [];
     for (const size of ['abc', '3.5', '99999999999999999999', '0', '-1', '101']) {
       const { status, body: text } = await sendRequest(url, `/new?size=${size}`);
@@ -84,7 +84,7 @@ describe('/new', () => {
     expect((await sendRequest(url, '/new?size=5')).headers['warning']).toBeUndefined();
   });
 
-  it('builds the URL from --host, or from the Host header when listening on all addresses', async () => {
+  it('bases the token URL on --host, or else on the Host header when listening on 0.0.0.0', async () => {
     const port = await freePort();
     const withHostFlag = await startService({ host: 'https://discovery.test/' });
     const onAllAddresses = await startService({ listen: { host: '0.0.0.0', port } });
@@ -100,7 +100,7 @@ describe('/new', () => {
 });
 
 describe('token routes', () => {
-  it('accepts each registration once, and lists registrations without _config', async () => {
+  it('lists a registration, and rejects a second one with the same member ID', async () => {
     const token = await createToken(url);
 
     const first = await register(url, token, 'a1', registrationValue(1));
@@ -141,7 +141,7 @@ describe('token routes', () => {
     expect([deletion.status, (await sendRequest(url, `/${token}/a1`)).status]).toEqual([200, 404]);
   });
 
-  it('sends a long poll its head immediately and then the event, and replays past events', async () => {
+  it('delivers a registration to a waiting long poll, and replays it for a later one', async () => {
     const token = await createToken(url);
     const index = Number((await sendRequest(url, `/${token}`)).headers['x-etcd-index']);
     const path = `/${token}?wait=true&recursive=true&waitIndex=${index + 1}`;
@@ -230,7 +230,7 @@ describe('token routes', () => {
     await expect(conflicting).rejects.toMatchObject({ code: 'E_DISCOVERY_FLAGS' });
   });
 
-  it('renders an HTML page with the missing and late members, and escapes their names', async () => {
+  it('renders an HTML status page that shows missing and late members', async () => {
     const token = await createToken(url, 1);
     const headers = { Accept: 'text/html,*/*' };
     const emptyPage = await sendRequest(url, `/${token}`, { headers });
@@ -291,7 +291,7 @@ describe('other paths', () => {
 });
 
 describe('--strict-compat', () => {
-  it('accepts only 32-digit hex tokens, allows any size and key, and serves no HTML page', async () => {
+  it('skips the validation and features that discovery.etcd.io does not have', async () => {
     const { url } = await startService({ strict: true });
     const token = await createToken(url, -1);
     const put = await sendRequest(url, `/${token}/_state`, { method: 'PUT', body: 'value=x' });

@@ -108,7 +108,7 @@ export class AuthApi {
     options: CallOptions,
     body?: Readonly<Record<string, unknown>>,
   ): Promise<Readonly<Record<string, unknown>>> {
-    const errorOptions = { code: 'E_AUTH_REFUSED', checkHint: 'look' } as const;
+    const errorOptions = { code: 'E_AUTH_REFUSED', checkHint: 'check' } as const;
     return requestJson(
       this.#sender,
       { method, path: `/v2/auth/${subpath}`, body },

@@ -22,7 +22,7 @@ describe('an etcd without the v2 API', () => {
     ['cluster-health'],
     ['user', 'list'],
     ['auth', 'enable'],
-  ])('is reported as the cause by etcdctl %s', async (...args) => {
+  ])('makes etcdctl %s fail with advice to enable v2', async (...args) => {
     const { url } = await fakeEtcdWithoutV2();
 
     const result = await runOurs(args, { endpoints: url });
@@ -46,7 +46,7 @@ describe('an etcd without the v2 API', () => {
     ['2.3.8', undefined],
     ['3.5.12', expect.stringMatching(/start it with --enable-v2$/)],
     ['3.6.0', expect.stringContaining('use 3.5 or older')],
-  ])('gets the right advice for version %s', (version, expected) => {
+  ])('gets advice that fits version %s', (version, expected) => {
     expect(describeMissingV2(version)).toEqual(expected);
   });
 });

@@ -44,7 +44,7 @@ describe('AuthApi', () => {
     ]);
   });
 
-  it("parses a user's roles from objects or names, and treats missing lists as empty", async () => {
+  it('parses users whose roles are objects, names or missing', async () => {
     const fullRole = { role: 'r', permissions: { kv: { read: ['/a'], write: null } } };
     const listMember = await memberResponding(200, {
       users: [{ user: 'bob', roles: [fullRole] }, { user: 'x' }],
@@ -116,7 +116,7 @@ describe('credentials', () => {
   });
 
   it.each([{}, { username: '' }, { password: 'alone' }])(
-    'are not sent for %j',
+    'are not sent without a user name: %j',
     async (credentials) => {
       const headers = await recordAuthHeaders(credentials);
 

@@ -89,7 +89,7 @@ const matching = (pattern: RegExp): string => expect.stringMatching(pattern) as 
 const dualApiServers = [ourEtcd, ...(areInstalled(realEtcd) ? [realEtcd] : [])];
 
 describe.concurrent.for(dualApiServers)('etcdctl against %s with both APIs', (program) => {
-  it('protects the keys of both APIs when running a v2 script', async (context) => {
+  it('enables authentication in both APIs when a script uses only v2 commands', async (context) => {
     const shell = await startShell(program, context);
     await shell.ok('user add root:pw', 'user add bob <secret\n', 'role add app');
     await shell.ok('role grant app --path /app/* --read', 'role grant app --path /app/* --write');
@@ -124,7 +124,7 @@ describe.concurrent.for(dualApiServers)('etcdctl against %s with both APIs', (pr
     });
   });
 
-  it('warns on auth enable about the API without a root user, and completes on a retry', async (context) => {
+  it('warns on auth enable if one API has no root user yet', async (context) => {
     const shell = await startShell(program, context);
     expect(await shell.run('auth enable')).toMatchObject({
       code: 1,
@@ -144,7 +144,7 @@ describe.concurrent.for(dualApiServers)('etcdctl against %s with both APIs', (pr
 });
 
 describe.concurrent('etcdctl against a server with both APIs', () => {
-  it('applies v3 permissions to v2 as far as v2 can express them', async (context) => {
+  it('copies v3 permissions to v2, and warns about ranges that v2 cannot express', async (context) => {
     const shell = await startShell(ourEtcd, context);
     await shell.ok('role add app', 'role grant-permission app readwrite app/ --prefix');
     await shell.ok('role grant-permission app read app/ --prefix');
@@ -162,7 +162,7 @@ describe.concurrent('etcdctl against a server with both APIs', () => {
     expect((await shell.run('role revoke-permission app a')).stderr).toContain('is not granted');
   });
 
-  it('applies a v2 grant only to the v3 range with a leading slash, and a revoke to all matching ranges', async (context) => {
+  it('maps a v2 grant to one v3 range, but a v2 revoke to all matching ranges', async (context) => {
     const shell = await startShell(ourEtcd, context);
     await shell.ok('role add r', 'role grant-permission r read  --prefix');
     await shell.ok('role grant-permission r read app/ --prefix');
@@ -190,7 +190,7 @@ describe.concurrent('etcdctl against a server with both APIs', () => {
     expect(await v2RoleAfter('role revoke-permission r x/ --prefix')).not.toContain('/x/*');
   });
 
-  it('keeps the password of a user that exists only in the other API on user add', async (context) => {
+  it('does not let user add overwrite a password in the other API', async (context) => {
     const shell = await startShell(ourEtcd, context);
     await shell.ok(`${v3} user add carol:orig`, `${v3} user add svc --no-password`);
     await shell.ok(`${v2} user add root:orig`);
@@ -210,7 +210,7 @@ describe.concurrent('etcdctl against a server with both APIs', () => {
     await shell.ok(`${v3} --user carol:orig user get carol`, `${v2} -u root:orig user list`);
   });
 
-  it('warns that members can be changed through v3 when auth is enabled only in v2', async (context) => {
+  it('warns that v3 member changes need no password if only v2 has auth', async (context) => {
     const shell = await startShell(ourEtcd, context);
     await shell.ok(`${v2} user add root:pw`);
 
@@ -221,7 +221,7 @@ describe.concurrent('etcdctl against a server with both APIs', () => {
     await shell.ok(`${v3} member update ${id} --peer-urls=${peerUrl}`);
   });
 
-  it('revokes a deleted role from its users, and does not copy v3 grants to the v2 guest role', async (context) => {
+  it('revokes a deleted role from its users, and never extends the v2 guest role', async (context) => {
     const shell = await startShell(ourEtcd, context);
     await shell.ok('user add bob:pw', 'role add guest', 'user grant-role bob guest');
 
@@ -236,7 +236,7 @@ describe.concurrent('etcdctl against a server with both APIs', () => {
     });
   });
 
-  it('lists and changes accounts that exist in only one API, and warns about the other', async (context) => {
+  it('manages accounts that exist in only one of the APIs', async (context) => {
     const shell = await startShell(ourEtcd, context);
     await shell.ok(`${v2} user add old:pw`, `${v3} user add new:pw`, 'role add app');
 
@@ -308,7 +308,7 @@ describe.concurrent('etcdctl against a server with both APIs', () => {
     });
   });
 
-  it('keeps watching the API that the user may read', async (context) => {
+  it('keeps watching one API when the other denies access', async (context) => {
     const shell = await startShell(ourEtcd, context);
     await shell.ok(
       'user add root:pw',
@@ -352,7 +352,7 @@ describe.concurrent('etcdctl against a server with one API', () => {
     server === ourEtcd ? ourNewerEtcd : server,
   );
   it.for(v3OnlyServers)(
-    'prompts for a password only once and reports no unprotected keys when %s has no v2 API',
+    'falls back to v3 without extra prompts or warnings when %s has no v2 API',
     async (program, context) => {
       const shell = await startShell(
         program,

@@ -52,7 +52,7 @@ function trackListenerCount(signal: AbortSignal): () => number {
 }
 
 describe('Connections.exchange', () => {
-  it('removes its listener from a long-lived signal, however the request ends', async () => {
+  it('removes its abort listener whether the request succeeds or fails', async () => {
     const controller = new AbortController();
     const listeners = trackListenerCount(controller.signal);
     const healthy = await fakeMember((response) => response.end('x'));
@@ -107,7 +107,7 @@ describe('Connections.exchange', () => {
     await expect(result).resolves.toMatchObject({ ok: true });
   });
 
-  it('applies the timeout to the complete response, and reports it in the error', async () => {
+  it('times out if the response body is still incomplete at the deadline', async () => {
     const member = await fakeMember((response) => {
       response.writeHead(200);
       response.write('beginning');
@@ -183,7 +183,7 @@ describe.runIf(hasOpenssl)('Connections.exchange over TLS', () => {
     expect(result).toMatchObject({ ok: true, answer: { status: 200, body: 'hello' } });
   });
 
-  it('reports not-sent for an untrusted certificate, so that a write can fail over', async () => {
+  it('classifies an untrusted certificate as "not-sent", so that writes can fail over', async () => {
     const { url, requests } = await tlsServer();
 
     const result = await createConnections().exchange(url, {
@@ -196,7 +196,7 @@ describe.runIf(hasOpenssl)('Connections.exchange over TLS', () => {
     expect(requests()).toBe(0);
   });
 
-  it('times out and reports not-sent when the server never completes the handshake', async () => {
+  it('classifies a TLS handshake that times out as "not-sent"', async () => {
     const { url } = await fakeTcp(() => undefined);
     const pool = createConnections({ dialTimeoutMs: 300 });
 

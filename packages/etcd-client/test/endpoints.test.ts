@@ -9,7 +9,7 @@ it('drops duplicates and trailing slashes', () => {
   expect(endpoints.list()).toEqual(['http://a', 'http://b']);
 });
 
-it('moves the first endpoint to the end when it fails, and ignores failures of the others', () => {
+it('moves a failed endpoint to the end only if it was the preferred one', () => {
   const endpoints = new Endpoints(['a', 'b', 'c']);
 
   endpoints.failed('a');
@@ -18,7 +18,7 @@ it('moves the first endpoint to the end when it fails, and ignores failures of t
   expect(endpoints.list()).toEqual(['b', 'c', 'a']);
 });
 
-it('moves an endpoint that responded to the front, and ignores an unknown one', () => {
+it('moves an endpoint that responded to the front, unless it is not in the list', () => {
   const endpoints = new Endpoints(['a', 'b', 'c']);
 
   endpoints.answered('c');
@@ -27,7 +27,7 @@ it('moves an endpoint that responded to the front, and ignores an unknown one', 
   expect(endpoints.list()).toEqual(['c', 'a', 'b']);
 });
 
-it('keeps the order of retained endpoints on replace, and appends the new ones', () => {
+it('replace() keeps the order of existing endpoints and appends new ones', () => {
   const endpoints = new Endpoints(['a', 'b', 'c']);
   endpoints.answered('c');
 

@@ -14,17 +14,17 @@ it.each([
   ['a', 'c', undefined],
   ['a', '\0', undefined],
   ['\u00ff', '', undefined],
-])('converts the v3 range %j to %j into the v2 pattern %j', (key, rangeEnd, pattern) => {
+])('converts the v3 range [%j, %j) to the v2 pattern %j', (key, rangeEnd, pattern) => {
   expect(rangeToPattern({ key, rangeEnd })).toBe(pattern);
 });
 
 it.each(['/a', '/app/*', '/app*', '/*', '/ä*', '/a*b'])(
-  'preserves %s in a round trip',
+  'converts the v2 pattern %s to a v3 range and back unchanged',
   (pattern) => {
     expect(rangeToPattern(patternToRange(pattern))).toBe(pattern);
   },
 );
 
-it("prints the root role's permission without an empty prefix, as etcd does", () => {
+it('formats the range of all keys without a prefix suffix, as etcd does', () => {
   expect(formatRange({ key: '', rangeEnd: '\0' })).toBe('[, <open ended>');
 });

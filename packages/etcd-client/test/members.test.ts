@@ -63,7 +63,7 @@ describe('MembersApi', () => {
     await expect(removed).rejects.toMatchObject({ code: 'E_UNKNOWN_OUTCOME' });
   });
 
-  it('gets the leader from any endpoint that knows it, skipping a frozen one', async () => {
+  it('gets the leader from the first endpoint that knows it', async () => {
     const frozen = await fakeTcp(() => undefined);
     const electing = await fakeMember((response) =>
       sendJson(response, 503, { message: 'During election' }),
@@ -138,7 +138,7 @@ describe('the member list on the peer port', () => {
     ]);
   });
 
-  it('returns undefined when no peer responds, and immediately when the signal aborts', async () => {
+  it('returns undefined if no peer responds or the signal aborts', async () => {
     const frozen = await fakeTcp(() => undefined);
     const controller = new AbortController();
     const options = { timeoutMs: 60_000, dialMap: identityDialMap, signal: controller.signal };

@@ -144,7 +144,7 @@ describe('writes', () => {
     expect([node.value, calls]).toEqual(['1', 3]);
   });
 
-  it('are not retried when too little time remains to get a definite outcome', async () => {
+  it('are not retried if the retry could not finish before the timeout', async () => {
     // A member without a leader waits a while for one before it rejects the write.
     const member = await fakeMember((response, request) => {
       systemClock.setTimer(500, () => respondNoLeader(response, request));
@@ -158,7 +158,7 @@ describe('writes', () => {
     expect(member.requests).toHaveLength(1);
   });
 
-  it('list every endpoint and its error when none accepts before the timeout', async () => {
+  it("fail with every endpoint's error if none accepts them before the timeout", async () => {
     const first = await refusingUrl();
     const second = await fakeMember(respondNoLeader);
     const etcd = createClient([first, second.url], { timeoutMs: 300 });
@@ -191,7 +191,7 @@ describe('reads', () => {
     ['a connection reset', (response) => response.socket?.resetAndDestroy()],
     ['a truncated response', truncateResponse],
     ['a server error', (response) => response.writeHead(502).end('Bad Gateway')],
-    ["an endpoint's share of the timeout has passed", () => undefined],
+    ['a timeout', () => undefined],
   ])('fail over to the next endpoint after %s', async (_label, behavior) => {
     const broken = await fakeMember(behavior);
     const member = await healthyMember();
@@ -203,7 +203,7 @@ describe('reads', () => {
     expect(broken.requests).toHaveLength(1);
   });
 
-  it('give a slow endpoint the time that was reserved for unreachable ones', async () => {
+  it('retry a slow endpoint with more time once the others prove unreachable', async () => {
     const slow = await fakeMember((response) => {
       systemClock.setTimer(1_000, () => sendJson(response, 200, setResponse));
     });
@@ -260,7 +260,7 @@ describe('reads', () => {
 });
 
 describe('endpoint selection', () => {
-  it('prefers the last endpoint that responded, so a frozen member costs only one timeout', async () => {
+  it('prefers the endpoint that responded last over one that timed out', async () => {
     const frozen = await fakeTcp(() => undefined);
     const member = await healthyMember();
     const etcd = createClient([frozen.url, member.url], { timeoutMs: 2_000 });
@@ -290,7 +290,7 @@ describe('endpoint selection', () => {
     expect(String(failure)).toContain('none given');
   });
 
-  it('syncs to the advertised URLs, and keeps the configured ones if none are advertised', async () => {
+  it("switches to the members' advertised URLs on sync, if there are any", async () => {
     let urls: string[] = [];
     const member = await fakeMember((response) =>
       sendJson(response, 200, {

@@ -83,7 +83,7 @@ async function waitUntil(condition: () => boolean): Promise<void> {
 }
 
 describe('EtcdClient.watch', () => {
-  it('starts with the next change, using an index from a quorum read', async () => {
+  it('starts at the index after the one that a quorum read returns', async () => {
     const store = new FakeStore();
     store.change();
     const member = await store.startMember();
@@ -117,7 +117,7 @@ describe('EtcdClient.watch', () => {
     await events.return();
   });
 
-  it('neither loses nor repeats events while members reset, truncate, fail or end their polls', async () => {
+  it('neither loses nor repeats events under random connection and server faults', async () => {
     const seed = 20_260_731;
     console.log(`watch: seed ${seed}`);
     const prng = seededPrng(seed);
@@ -158,7 +158,7 @@ describe('EtcdClient.watch', () => {
     expect(received).toEqual(Array.from({ length: 150 }, (_, i) => 101 + i));
   });
 
-  it('keeps a watch on a quiet key within the history while other keys are written', async () => {
+  it("advances its index on empty polls, so that it never falls behind etcd's history", async () => {
     const store = new FakeStore();
     const member = await store.startMember();
     const events = createClient([member.url]).watch('/a');
@@ -177,7 +177,7 @@ describe('EtcdClient.watch', () => {
     await events.return();
   });
 
-  it('does not advance on an empty response whose end is not delimited', async () => {
+  it('does not skip events after an empty response that may have been truncated', async () => {
     const store = new FakeStore();
     let truncatedCount = 0;
     store.intercept = (response) => {
@@ -211,7 +211,7 @@ describe('EtcdClient.watch', () => {
     expect(await events.next()).toEqual({ value: undefined, done: true });
   });
 
-  it('ends on abort, closes its long poll and does not mark the endpoint as failed', async () => {
+  it('stops on abort without counting it as a failure of the endpoint', async () => {
     const store = new FakeStore();
     const members = [await store.startMember(), await store.startMember()];
     const etcd = createClient(members.map((member) => member.url));

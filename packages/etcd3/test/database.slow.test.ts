@@ -96,7 +96,7 @@ describe('a written database', () => {
     expect(count).toBe(500);
   });
 
-  it('has a history hash for each existing revision', () => {
+  it('can be hashed at any existing revision, but not at a future one', () => {
     const revisions = [2, 3, 4].map((number) => storedRevision(number, 'x'));
     using reader = new DatabaseReader(writeDatabase({ revisions: () => revisions }));
 
@@ -108,7 +108,7 @@ describe('a written database', () => {
     );
   });
 
-  it('can be measured incrementally', () => {
+  it('reports the same size if it is laid out a few pages at a time', () => {
     const revisions = [1, 2, 3].map((number) => storedRevision(number, 'x'.repeat(5_000)));
     const content = { revisions: () => revisions, leases: [], progress };
     const file = new DatabaseFile(content);
@@ -190,7 +190,7 @@ if (etcdMissingReason !== undefined)
   reportNotTested(`databases are not checked against a real etcd: ${etcdMissingReason}`);
 
 describe.skipIf(etcdMissingReason !== undefined)('a real etcd', () => {
-  it('restores a database that was read from its snapshot and written again', async () => {
+  it('restores a snapshot that Corral has read and rewritten', async () => {
     const saved = join(dir, 'saved.db');
     const restored = join(dir, 'restored');
     const pastRange = rpcs.range.request.encode({ key: 'a', rangeEnd: 'z', revision: 5 });

@@ -68,7 +68,7 @@ describe('JSON encoding', () => {
     );
   });
 
-  it('includes the compared field even if it is zero', () => {
+  it('includes the target field of a Compare even if it is zero', () => {
     expect(writeJson(compare, { key: 'a' })).toBe('{"key":"YQ==", "version":"0"}');
   });
 
@@ -91,7 +91,7 @@ describe('JSON encoding', () => {
 });
 
 describe('JSON decoding', () => {
-  it('accepts both name styles, numbers as strings, and enums by name or number', () => {
+  it('accepts snake and camel case names, numbers as strings, and enums by name or number', () => {
     const request =
       '{"key":"YQ==","rangeEnd":"Yg==","sort_order":"DESCEND","sortTarget":4,"limit":"7"}';
     expect(readJson(rangeRequest, request)).toMatchObject({
@@ -191,7 +191,7 @@ describe('JSON decoding', () => {
       Buffer.from('{"x":"ab\u00ff"}', 'latin1'),
       'syntax error (line 1:6): invalid UTF-8 in string',
     ],
-  ] as const)('rejects a mismatch in %o for %s: %s', (type, body, message) => {
+  ] as const)('rejects JSON that does not match the message %o: %s (%s)', (type, body, message) => {
     const read = (): unknown => readJson(type as MessageType<object>, body);
     expect(read).toThrow(new JsonError(`proto:\u00a0${message}`));
   });
@@ -274,7 +274,7 @@ describe('incremental JSON decoding', () => {
     reader.end();
   });
 
-  it('rejects invalid input at once, and a truncated body at its end', () => {
+  it('throws on invalid JSON immediately, and on a truncated message when the body ends', () => {
     const errorMessage = "invalid character 'x' looking for beginning of value";
     expect(() => readJsonMessages(keyValue).push(' x')).toThrow(errorMessage);
     const trailingGarbageReader = readJsonMessages(keyValue);

@@ -9,7 +9,7 @@ it('has a code and a message for every store error', () => {
   expect(storeFailures.emptyKey.message).toBe('etcdserver: key is not provided');
 });
 
-it("encodes the store's responses, with the member's IDs added to the header", () => {
+it("encodes the store's responses without conversion", () => {
   const range: RangeResponse = { header: { revision: 4 }, kvs: [], more: false, count: 3 };
   const responses = [{ responseRange: range }];
   const txn: TxnResponse = { header: { revision: 4 }, succeeded: true, responses };

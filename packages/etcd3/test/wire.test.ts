@@ -75,7 +75,7 @@ describe('encode', () => {
     expect(leaseGrantRequest.encode({ id: -1n })).toEqual(hex('10 ffffffffffffffffff01'));
   });
 
-  it('keeps the maximum int64 positive', () => {
+  it('does not overflow when re-encoding the maximum int64', () => {
     const maxLimit = hex('18 ffffffffffffffff7f');
     const { limit } = rangeRequest.decode(maxLimit);
     expect(rangeRequest.encode({ limit })).toEqual(maxLimit);
@@ -116,7 +116,7 @@ describe('decode', () => {
     expect(watchResponse.decode(splitHeader).header).toMatchObject({ clusterId: 1n, revision: 2 });
   });
 
-  it('keeps the last field of a oneof', () => {
+  it('keeps only the last value if several fields of a oneof are set', () => {
     const concatenated = Buffer.concat([
       requestOp.encode({ requestPut: { key: 'a' } }),
       requestOp.encode({ requestRange: { key: 'b' } }),
@@ -151,7 +151,7 @@ describe('decode', () => {
     expect(() => putRequest.decode(hex(bytes))).toThrow(new WireError(message));
   });
 
-  it('accepts transactions nested as deep as etcd allows, but limits the depth', () => {
+  it('decodes 200 nested transactions, but rejects excessive nesting', () => {
     expect(nestingDepth(txnRequest.decode(encodeNestedTxn(200)))).toBe(200);
     expect(() => txnRequest.decode(encodeNestedTxn(600))).toThrow(
       'exceeded maximum recursion depth',

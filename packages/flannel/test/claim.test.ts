@@ -49,7 +49,7 @@ describe('claimSubnet', () => {
     expect(await network.ttlOf('10.1.8.0-24')).toBeLessThanOrEqual(leaseSeconds / 2 + 100);
   });
 
-  it("uses the node's reservation, which keeps having no TTL", async () => {
+  it("uses the node's permanent reservation without adding a TTL to it", async () => {
     await network.write('10.1.7.0-24', '{"PublicIP":"10.0.0.1"}');
 
     expect(await claim(network.node('10.0.0.1', { nodeId: 'a' }))).toBe('10.1.7.0/24');
@@ -89,7 +89,7 @@ describe('claimSubnet', () => {
     });
   });
 
-  it('makes ten attempts when it loses races, but does not retry a store error', async () => {
+  it('retries up to ten times after losing a race, but not after a store error', async () => {
     const attemptedKeys: string[] = [];
     const claimWithHook = (beforeSet: (key: string) => Promise<unknown>): Promise<string> => {
       const etcd = withInterceptor(store(), async (send, method, key) => {
@@ -115,7 +115,7 @@ describe('claimSubnet', () => {
     expect(attemptedKeys).toHaveLength(1);
   });
 
-  it('fails while a live node has the same address', async () => {
+  it('fails with E_ADDRESS_IN_USE if a live node has the same public address', async () => {
     const text = '{"PublicIP":"10.0.0.1","NodeID":"a"}';
     await network.write('10.1.7.0-24', text, 100);
 

@@ -40,7 +40,7 @@ describe('keeping a subnet', () => {
     });
   });
 
-  it('recreates a lease that expired while the store was unreachable, and logs the outage once', async () => {
+  it('recreates a lease that expired during a store outage', async () => {
     let isDown = false;
     const etcd = withInterceptor(store(), (send) => {
       const failure = new ClientError('E_NO_ENDPOINT', 'the store is down');
@@ -70,7 +70,7 @@ describe('keeping a subnet', () => {
   });
 });
 
-it('acquires another subnet when its own was given to another node', async () => {
+it('acquires a new subnet when its lease was given to another node', async () => {
   const { subnets, log } = network.start(network.node('10.0.0.1'), prefersSubnet1);
   await network.advanceUntil(() => expect(subnets).toHaveLength(1));
 
@@ -103,7 +103,7 @@ describe('leases of other nodes', () => {
     expect(events.slice(1)).toEqual(['+10.1.2.0/24 10.0.0.2', '-10.1.3.0/24']);
   });
 
-  it('reports changes even when the store has cleared their history', async () => {
+  it("still reports changes after a watch fails because etcd's history was cleared", async () => {
     await network.write('10.1.3.0-24', '{"PublicIP":"10.0.0.3"}');
     await network.write('10.1.4.0-24', '{"PublicIP":"10.0.0.4"}');
     const client = store();
@@ -142,7 +142,7 @@ describe('leases of other nodes', () => {
 });
 
 describe('a node with the same address as another', () => {
-  it('gets no subnet while the other is alive, and logs which node has the address', async () => {
+  it('gets no subnet while the other node is alive, and logs the conflict', async () => {
     const first = network.start(network.node('10.0.0.1', { nodeId: 'a' }), prefersSubnet1);
     await network.advanceUntil(() => expect(first.subnets).toHaveLength(1));
 
@@ -165,7 +165,7 @@ describe('a node with the same address as another', () => {
     expect(first.subnets).toHaveLength(1);
   });
 
-  it('takes over the subnet when the other does not respond', async () => {
+  it('takes over the subnet if the other node is dead', async () => {
     await network.write('10.1.5.0-24', '{"PublicIP":"10.0.0.1","NodeID":"a"}', 100);
 
     const { subnets } = network.start(network.node('10.0.0.1', { nodeId: 'b' }));
@@ -177,7 +177,7 @@ describe('a node with the same address as another', () => {
     });
   });
 
-  it('rejects exactly one of two nodes that start at the same time', async () => {
+  it('is rejected while the other gets a subnet, if both start at the same time', async () => {
     const first = network.start(network.node('10.0.0.1', { nodeId: 'a' }), prefersSubnet1);
     const second = network.start(network.node('10.0.0.1', { nodeId: 'b' }), prefersSubnet2);
 

@@ -45,7 +45,7 @@ describe('the lease format', () => {
     });
   });
 
-  it('keeps the subnet taken even if the value cannot be parsed', () => {
+  it('still parses a lease with a malformed value, so that its subnet stays taken', () => {
     for (const value of ['', '{', 'null', '{"PublicIP":7}', '{"PublicIP":"here"}']) {
       expect(makeLease('10.1.2.0-24', value)).toMatchObject({ holder: undefined });
     }
@@ -79,7 +79,7 @@ describe('freeSubnets', () => {
   const findFree = (config: object, ...taken: readonly string[]): readonly string[] =>
     freeSubnets(parseNetworkConfig(JSON.stringify(config)), taken.map(toSubnet)).map(formatSubnet);
 
-  it('returns the subnets that overlap no lease of any prefix length', () => {
+  it('skips subnets that overlap a lease, whatever its prefix length', () => {
     const config = { Network: '10.1.0.0/21', SubnetMax: '10.1.6.0' };
     expect(findFree(config)).toHaveLength(6);
     expect(findFree(config, '10.1.4.0/23', '10.1.2.64/26', '10.1.2.0/26', '10.9.0.0/24')).toEqual([
@@ -90,7 +90,7 @@ describe('freeSubnets', () => {
     expect(findFree(config, '10.0.0.0/8')).toEqual([]);
   });
 
-  it('returns at most the first 100', () => {
+  it('returns only the lowest 100 free subnets', () => {
     const free = findFree({ Network: '10.0.0.0/8' }, '10.0.1.0/24');
     expect([free.length, free[0], free.at(-1)]).toEqual([100, '10.0.2.0/24', '10.0.101.0/24']);
   });

@@ -66,7 +66,7 @@ describe('parseNetworkConfig', () => {
     [{ SubnetMin: 7 }, 'SubnetMin is 7, but must be an IPv4 address'],
     [{ Backend: 'alloc' }, 'Backend is not a JSON object'],
     [{ Backend: { Type: 1 } }, 'Backend.Type is 1, but must be a string'],
-  ])('rejects 10.1.0.0/16 with %j', (fields, message) => {
+  ])('rejects a configuration with %j', (fields, message) => {
     expect(() => describeConfig({ Network: '10.1.0.0/16', ...fields })).toThrow(
       expect.objectContaining({ code: 'E_NETWORK_CONFIG', message }),
     );

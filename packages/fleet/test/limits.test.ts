@@ -47,7 +47,7 @@ describe('input limits of fleetctl and the API', () => {
     expect([code, await fixture.textOf('a.service')]).toEqual([130, undefined]);
   });
 
-  it('rejects a request body larger than 1 MiB, naming the limit', async () => {
+  it('responds with 413 to a request body larger than 1 MiB', async () => {
     const headers = { 'Content-Type': 'application/json', 'Content-Length': String(mebibyte + 1) };
 
     const { status, body } = await fixture.api.request('PUT', '/fleet/v1/units/a.service', {
@@ -72,7 +72,7 @@ it('allows at most 1,000 unit references in [X-Fleet]', () => {
   expect(validateConflicts(1_001)).toContain('have 1001 entries, more than the limit of 1000');
 });
 
-it('rejects a fleetd configuration larger than 1 MiB, and a machine ID file larger than 64 KiB', () => {
+it('rejects an oversized fleetd config file or machine ID file', () => {
   const file = join(createTempDir(), 'file');
   writeFileSync(file, 'a'.repeat(mebibyte + 1));
 

@@ -98,7 +98,7 @@ it('accepts padding, priorities and CONTINUATION frames', async () => {
   expect((await client.next('data', 1)).payload).toEqual(withPrefix('padded'));
 });
 
-it('confirms a header table size of 0 in the first header block only', async () => {
+it('sends a table size update only once when the client sets the HPACK table size to 0', async () => {
   await using server = await startServer(methods);
   using client = await RawClient.open(server.port, Buffer.from('000100000000', 'hex'));
 

@@ -107,18 +107,18 @@ describe('minimum ping interval', () => {
     expect(await pingUntilClosed(4_000)).toEqual([4, tooManyPings]);
   });
 
-  it('allows pings at the minimum interval, and after every response', async () => {
+  it('allows pings at the minimum interval, or faster if each follows a response', async () => {
     expect(await pingUntilClosed(5_000)).toBe('none');
     expect(await pingUntilClosed(10, { sendsCalls: true })).toBe('none');
   });
 
-  it('allows only one ping every two hours without active calls', async () => {
+  it('allows only one ping every two hours while no call is in progress', async () => {
     expect(await pingUntilClosed(3_600_000, { hasWatch: false })).toEqual([4, tooManyPings]);
     expect(await pingUntilClosed(7_200_000, { hasWatch: false })).toBe('none');
   });
 });
 
-it('keeps answering pings that arrive at a moderate rate or follow data', async () => {
+it('does not treat pings as a flood if they are spread out or follow responses', async () => {
   const clock = new ManualClock();
   await using server = await startServer(methods, { clock });
   using client = await RawClient.open(server.port);
@@ -170,7 +170,7 @@ it('refuses calls above the stream limit, and accepts new ones once a stream clo
 it.each([
   [2, [3, 4, 6]],
   [4_294_967_295, [4, 6]],
-])('with streamsMax %d, announces the settings %j', async (streamsMax, expected) => {
+])('with streamsMax %d, sends the SETTINGS identifiers %j', async (streamsMax, expected) => {
   await using server = await startServer(methods, { streamsMax });
   using client = await RawClient.open(server.port);
 
@@ -180,7 +180,7 @@ it.each([
   expect(ids).toEqual(expected);
 });
 
-it('resets a stream that keeps sending without reading its responses', async () => {
+it('resets a stream whose client keeps sending without reading the responses', async () => {
   await using server = await startServer({
     '/s.S/Chat': { stream: (call) => (call.onMessage = () => void call.send(noBytes)) },
   });
@@ -214,7 +214,7 @@ it('pings a silent client, and disconnects it if it does not respond', async () 
   await client.waitForClose();
 });
 
-it('accepts no new calls after a drain, and closes after the last call', async () => {
+it('finishes calls in progress during a drain, but ignores calls after the final GOAWAY', async () => {
   let resolveSlowCall: (bytes: Buffer) => void = () => undefined;
   await using server = await startServer({
     ...methods,
@@ -242,7 +242,7 @@ it('accepts no new calls after a drain, and closes after the last call', async (
   await drained;
 });
 
-it("Node's client loses no call when the connection is drained", async () => {
+it("completes all calls that Node's client has sent when a drain starts", async () => {
   await using server = await startServer({
     '/s.S/Late': { unary: (request) => Promise.resolve(request) },
   });

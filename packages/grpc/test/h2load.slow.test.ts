@@ -13,7 +13,7 @@ const hasH2load = spawnSync('h2load', ['--version']).status === 0;
 if (!hasH2load) reportNotTested('h2load is not installed: gRPC calls are not tested with it');
 
 it.skipIf(!hasH2load).each(['/s.S/AtOnce', '/s.S/Later'])(
-  'loses no call to %s with 4 connections and 16 concurrent calls each',
+  'completes all h2load calls to %s, with 16 concurrent calls on each of 4 connections',
   async (path) => {
     const dir = mkdtempSync(join(tmpdir(), 'corral-h2load-'));
     onTestFinished(() => rmSync(dir, { recursive: true, force: true }));

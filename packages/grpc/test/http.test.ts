@@ -93,7 +93,7 @@ it('streams response chunks as they are produced, and stops when the client canc
   expect([first.toString(), second.toString(), ...steps]).toEqual(['first', 'second', 'ended']);
 });
 
-it('delivers a large streamed response with long headers completely', async () => {
+it('delivers a large streamed response whose headers span several frames', async () => {
   const chunk = Buffer.alloc(100_000, 'p');
   async function* generateChunks(): AsyncGenerator<Buffer> {
     for (let count = 0; count < 30; count++) yield await Promise.resolve(chunk);

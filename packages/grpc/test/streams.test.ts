@@ -119,7 +119,7 @@ it('interleaves the frames of large responses', async () => {
   expect(order).toEqual([1, 3, 1, 3]);
 });
 
-it('stops sending to a client that does not read, and buffers little', async () => {
+it('stops sending to a client that does not read, instead of buffering the messages', async () => {
   let sentBytes = 0;
   let call: StreamCall | undefined;
   await using server = await startServer({
@@ -151,7 +151,7 @@ it('stops sending to a client that does not read, and buffers little', async () 
   while (sentBytes < previousBytes + 1_000_000) await client.next('data', 1);
 });
 
-it('keeps calling onDrain for messages larger than a frame, without input from the client', async () => {
+it('keeps calling onDrain while sending large messages, even if the client sends nothing', async () => {
   let remaining = 20;
   await using server = await startServer({
     '/s.S/Snapshot': {

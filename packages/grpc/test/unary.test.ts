@@ -30,7 +30,7 @@ it('responds with headers, a message and status OK', async () => {
   });
 });
 
-it('awaits asynchronous methods, and multiplexes many calls on one connection', async () => {
+it('serves concurrent calls to synchronous and asynchronous methods on one connection', async () => {
   const asyncEcho = {
     unary: (request: Buffer) => Promise.resolve(Buffer.from(`late ${request.toString()}`)),
   };
@@ -48,7 +48,7 @@ it('awaits asynchronous methods, and multiplexes many calls on one connection', 
   );
 });
 
-it('passes thrown and rejected GrpcErrors to the client, and hides other errors', async () => {
+it("passes a method's GrpcError to the client, but hides the text of other errors", async () => {
   const text = 'löst 100 %\n';
   await using server = await startServer({
     '/s.S/Throws': {

@@ -61,7 +61,7 @@ describe.runIf(canInject)('one of three members with a failing disk', () => {
   }
 
   it(
-    'exits with code 1 and a clear message on a write error, while the others lose nothing',
+    'exits with code 1 on a write error, without losing acknowledged writes',
     async () => {
       const { cluster, broken } = await injectFault('pwrite64:error=EIO:when=40+');
 
@@ -101,7 +101,7 @@ describe.runIf(canInject)('one of three members with a failing disk', () => {
         if (await cluster.put(i % 2 === 0 ? 'two' : 'three', key, key)) acknowledged.push(key);
       };
 
-      while (!hasLogged('disk is full: writes are refused')) await write();
+      while (!hasLogged('disk is full: writes are rejected')) await write();
       // The member with the full disk cannot save these writes, and keeps retrying on its own.
       for (let i = 0; i < 20; i += 1) await write();
       await vi.waitUntil(() => hasLogged('disk has space again'), { timeout: timeoutMs });
@@ -131,7 +131,7 @@ describe.runIf(canInject)('one of three members whose disk is full at startup', 
       await Promise.all(['two', 'three'].map((name) => cluster.waitUntilServing(name)));
       const full = cluster.start('one', ['-P', nextSegment, '-e', 'trace=pwrite64', '-e', fault]);
       await cluster.waitUntilServing('one');
-      await vi.waitUntil(() => full.stderr.includes('disk is full: writes are refused'), {
+      await vi.waitUntil(() => full.stderr.includes('disk is full: writes are rejected'), {
         timeout: timeoutMs,
       });
 
@@ -158,7 +158,7 @@ describe.runIf(canRun)('starting on an existing data directory', () => {
   }
 
   it(
-    'exits with code 1 on mid-log corruption, and names the file, the offset and the remedy',
+    'exits with code 1 and recovery instructions if the middle of the log is corrupt',
     async () => {
       const cluster = await writeAndStop();
       const path = firstSegmentPath(cluster, 'one');
@@ -178,7 +178,7 @@ describe.runIf(canRun)('starting on an existing data directory', () => {
   );
 
   it(
-    'removes a torn tail, logs that, and keeps every acknowledged write',
+    'removes a torn tail from the log and keeps every acknowledged write',
     async () => {
       const cluster = await writeAndStop();
       const path = firstSegmentPath(cluster, 'one');
@@ -202,7 +202,7 @@ describe.runIf(canRun)('starting on an existing data directory', () => {
   );
 
   it(
-    'exits with code 1 if another process uses the directory, and names that process',
+    'exits with code 1 and names the process if another one uses the directory',
     async () => {
       const cluster = ProcessCluster.forTest(['one']);
       const first = cluster.start('one');

@@ -108,7 +108,7 @@ describe('PeerMetrics', () => {
   });
 });
 
-it('counts a request without a response as a failed proposal', async () => {
+it('counts a proposal that is pending at shutdown as failed', async () => {
   const metrics = new MemberMetrics();
   const limits = { timeoutMs: 1, electionTimeoutMs: 1, resendMs: 1 };
   const proposals = new Proposals({

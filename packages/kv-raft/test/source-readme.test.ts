@@ -31,7 +31,7 @@ it('does not mistake a call for a declaration', () => {
   expect([declares(source, 'Host.run'), declares(source, 'Host.flush')]).toEqual([true, false]);
 });
 
-it('finds each function of the README in the file listed next to it', () => {
+it('lists each function in the README next to the file that declares it', () => {
   const blocks = [...readme.matchAll(/^```text\n([^]*?)^```$/gm)];
   const rows = blocks.flatMap(([, block = '']) => block.split('\n').filter((row) => row !== ''));
 
@@ -44,14 +44,14 @@ it('finds each function of the README in the file listed next to it', () => {
   expect(staleRows).toEqual([]);
 });
 
-it('has a row for each method that the README mentions', () => {
+it('has a README table row for each method that the README text mentions', () => {
   const mentioned = readme.match(/(?<!^)\b[A-Z]\w+\.#?[a-z]\w+\b(?<!\.md)/gm) ?? [];
 
   expect(mentioned).toContain('Proposer.flush');
   expect(mentioned.filter((name) => !readme.includes(`\n${name} `))).toEqual([]);
 });
 
-it('finds each file that the README names', () => {
+it('mentions no file in the README that does not exist', () => {
   const files = readme.match(/[\w/-]+\/[\w-]+\.(ts|md)\b(?!\))/g) ?? [];
 
   expect(files).toContain('member/requests/failover.ts');

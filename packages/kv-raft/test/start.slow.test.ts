@@ -120,7 +120,7 @@ describe('a restarted member', () => {
     });
   });
 
-  it('shows every acknowledged write to its very first reader', async () => {
+  it('serves every acknowledged write from the first read on', async () => {
     await using directory = await temporaryDirectory();
     const args = singleMemberArgs(directory.path);
     const first = await startFromArgs(args);
@@ -200,7 +200,7 @@ describe('stopping a member with quick failover', () => {
   });
 });
 
-it('stopping a member with etcd failover fails in-flight requests and closes connections', async () => {
+it('fails in-flight requests and closes watches when a member stops in etcd failover mode', async () => {
   await using directory = await temporaryDirectory();
   const peerUrl = 'http://127.0.0.1:2380';
   // The other member never starts, so no write can commit.
@@ -224,7 +224,7 @@ it('stopping a member with etcd failover fails in-flight requests and closes con
 });
 
 describe('discovery', () => {
-  it('bootstraps a cluster of size 1, and makes later members proxies or fails them', async () => {
+  it('starts extra members as proxies or fails them once the cluster is full', async () => {
     await using directory = await temporaryDirectory();
     const discoveryBackend = await startFromArgs(singleMemberArgs(join(directory.path, 'backing')));
     const url = `${discoveryBackend.clientUrls[0]!}/v2/keys/T`;
@@ -286,7 +286,7 @@ describe('discovery', () => {
 });
 
 describe('a proxy’s data directory', () => {
-  it('starts as a proxy again, and looks up its peers if its cluster file is missing', async () => {
+  it('makes the process start as a proxy, with or without a cluster file', async () => {
     await using directory = await temporaryDirectory();
     await mkdir(join(directory.path, 'proxy'));
     await writeFile(join(directory.path, 'proxy', 'cluster'), '{"PeerURLs":["http://x:1"]}');
@@ -302,7 +302,7 @@ describe('a proxy’s data directory', () => {
 });
 
 describe('an embedded store', () => {
-  it('serves requests, keeps its data, and rejects a proxy’s directory', async () => {
+  it('keeps its data across a restart, and rejects a proxy’s data directory', async () => {
     await using directory = await temporaryDirectory();
     const options = {
       dataDir: join(directory.path, 'store'),

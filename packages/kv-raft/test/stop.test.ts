@@ -13,7 +13,7 @@ import { V3Client } from './support/v3-client.js';
 /** Longer than the test timeout. */
 const longGraceMs = 600_000;
 
-it('a stopping member keeps serving open requests, closes idle connections and refuses new ones', async () => {
+it('finishes open requests while stopping, but closes idle connections and refuses new ones', async () => {
   await using directory = await temporaryDirectory();
   const member = await startFromArgs(singleMemberArgs(directory.path), undefined, {}, etcd);
   const [url = ''] = member.clientUrls;

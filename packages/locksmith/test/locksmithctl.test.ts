@@ -99,10 +99,10 @@ describe('lock, unlock and status', () => {
     const status = await run('status');
     expect(status).toMatchObject({
       code: 0,
-      stdout: 'Available: 0\nMax: 2\n\nMACHINE ID\nm1\nown\n',
+      stdout: 'Available: 0\nMax: 2\n\nMACHINE ID\nm1\nself\n',
       stderr:
         'm1 has held the lock for 0 min: locksmithctl lock\n' +
-        'own has held the lock for 0 min: locksmithctl lock\n',
+        'self has held the lock for 0 min: locksmithctl lock\n',
     });
     expect(await run('unlock')).toMatchObject({ code: 0, stderr: '' });
     expect(await run('unlock m1')).toMatchObject({ code: 0, stderr: '' });
@@ -171,7 +171,7 @@ describe('reboot', () => {
 
     expect(result).toEqual({ code: 0, stdout: '', stderr: '', programs: ['systemctl reboot'] });
     expect((await run('status')).stderr).toBe(
-      'own has held the lock for 0 min: locksmithctl reboot\n',
+      'self has held the lock for 0 min: locksmithctl reboot\n',
     );
   });
 
@@ -208,15 +208,15 @@ describe('reboot', () => {
     expect(await cluster().value(lockKey)).toBe('{"semaphore":1,"max":1,"holders":[]}');
   });
 
-  it('keeps a previously held lock if the reboot fails', async () => {
+  it('keeps the lock after a failed reboot if the machine already held it', async () => {
     await run('lock');
 
     const result = await run('reboot', { runProgram: () => Promise.resolve(1) });
 
     expect(result.stderr).toBe(
-      'own already holds the lock.\nError rebooting: systemctl reboot exited with 1\n',
+      'self already holds the lock.\nError rebooting: systemctl reboot exited with 1\n',
     );
-    expect(await cluster().value(lockKey)).toBe('{"semaphore":0,"max":1,"holders":["own"]}');
+    expect(await cluster().value(lockKey)).toBe('{"semaphore":0,"max":1,"holders":["self"]}');
   });
 });
 
@@ -294,7 +294,7 @@ describe('connection errors', () => {
     );
   });
 
-  it('names an unusable CA file', async () => {
+  it('exits with 1 and names the CA file if it is unusable', async () => {
     const dir = mkdtempSync(join(tmpdir(), 'corral-locksmithctl-'));
     onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
     const file = join(dir, 'ca.pem');

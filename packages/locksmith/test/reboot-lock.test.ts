@@ -131,7 +131,7 @@ describe('lock holders', () => {
     },
   );
 
-  it('reports no note for another client’s holder or an unparsable note', async () => {
+  it('has no note for a holder whose note is missing or unparsable', async () => {
     await cluster().client.keys.set(lockKey, '{"semaphore":0,"max":2,"holders":["a","b"]}');
     await cluster().client.keys.set(`${lockRoot}/holders/a`, 'since yesterday');
 
@@ -210,7 +210,7 @@ describe('concurrent updates', () => {
   });
 
   it.each(['written', 'lost'])(
-    'rereads the lock after an unknown outcome, when the update was %s',
+    'recovers from a write with an unknown outcome that was in fact %s',
     async (fate) => {
       let writeCount = 0;
       const etcd = interceptWrites(async (forward) => {
@@ -230,7 +230,7 @@ describe('concurrent updates', () => {
   );
 });
 
-it('never grants more than 3 slots to 50 machines spread across all members', async () => {
+it('never has more than 3 holders when 50 machines compete for 3 slots', async () => {
   await createLock().setMax(3);
   const { etcdIndex } = await cluster().client.keys.get(lockKey, { quorum: true });
   const machines = Array.from({ length: 50 }, (_, i) => {

@@ -40,7 +40,7 @@ describe('range permissions', () => {
   // a single key.
   const boundaryKeys = ({ key: start, rangeEnd: end }: Permission): string[] => [`${start}\0`, end];
 
-  it('allows a range exactly if every key in it is allowed', () => {
+  it('allows reading a range if and only if every key in it is readable', () => {
     const cases = fc.tuple(fc.array(permission, { maxLength: 5 }), key, rangeEnd);
     fc.assert(
       fc.property(cases, ([permissions, from, end]) => {
@@ -153,7 +153,7 @@ describe('AuthStore', () => {
     expect(auth.role('r')?.permissions).toEqual([]);
   });
 
-  it('restores from its data, and resets without data', () => {
+  it('round-trips its state through data() and restore(), and resets on restore(undefined)', () => {
     const auth = createAuthStore([{ permType: writePermType, key: 'w', rangeEnd: '' }]);
     const restored = new AuthStore();
 

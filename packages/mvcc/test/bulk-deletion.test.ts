@@ -30,7 +30,7 @@ function readEvents(startRevision: number): readonly Event[] {
   return result.events;
 }
 
-it('deletes all keys without visiting any of them', () => {
+it('deletes a range of 3,000 keys without visiting them one by one', () => {
   let visits = 0;
   const stop = countVisits(() => (visits += 1));
   const { deleted } = unwrap(store.deleteRange(deleteRange('\0', '\0')));

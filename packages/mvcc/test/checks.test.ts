@@ -29,7 +29,7 @@ describe('request validation', () => {
     expect(checkDeleteRange(deleteRange('', '\0'))).toBe('emptyKey');
   });
 
-  it('rejects a value or lease that the request also asks to ignore', () => {
+  it('rejects a put with both a value and ignoreValue, or a lease and ignoreLease', () => {
     expect(checkPut(put('a', 'x', { ignoreValue: true }))).toBe('valueProvided');
     expect(checkPut(put('a', '', { ignoreLease: true, lease: 1n }))).toBe('leaseProvided');
     expect(checkPut(put('a', '', { ignoreValue: true, ignoreLease: true }))).toBeUndefined();

@@ -40,7 +40,7 @@ const importedVersion = (modRevision: number, key: string, value?: string): KeyV
 });
 
 describe('MvccStore.load', () => {
-  it('imports content whose compaction dropped deletions or was interrupted, and snapshots it', () => {
+  it('imports content from an interrupted compaction that also dropped a deletion', () => {
     const store = new MvccStore();
     const baseVersions = [
       importedVersion(2, 'a', '1'),
@@ -193,7 +193,7 @@ it('resumes watchers from their next revision after a restore', () => {
   expect(futureWatch.lines).toEqual([]);
 });
 
-it('reports a compaction to watchers whose revisions the restored snapshot lacks', () => {
+it('reports a compaction to a watcher whose next revision is missing from the restored snapshot', () => {
   const [leader, follower] = [new MvccStore(), new MvccStore()];
   const { watcher } = watch(follower, {});
   for (const value of ['v2', 'v3', 'v4']) leader.put(put('a', value));
@@ -205,7 +205,7 @@ it('reports a compaction to watchers whose revisions the restored snapshot lacks
 });
 
 describe('MvccStore.hash', () => {
-  it('depends only on the content, not on how a member got it', () => {
+  it('is equal for equal content, whether it was written, compacted or restored', () => {
     const [store, compacted, restored] = [
       createFilledStore(),
       createFilledStore(),

@@ -215,7 +215,7 @@ class Harness {
         for (let remaining = request.chunks; remaining > 0; remaining -= 1)
           this.#pullSnapshot(request.maxBytes);
         break;
-      case 'applyOnSecond':
+      case 'applyOnFollower':
         this.#applyOnFollower(request);
         break;
       default:

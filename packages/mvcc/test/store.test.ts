@@ -80,7 +80,7 @@ describe('range reads', () => {
     expect(unwrap(progress.value).kvs.map(({ key }) => key)).toEqual(expected);
   });
 
-  it('yields across many short reads as it does within one long read', () => {
+  it('yields between many short reads, because they share one step budget', () => {
     const store = new MvccStore();
     for (let i = 0; i < 1_000; i += 1) store.put(put(String(i)));
 
@@ -136,7 +136,7 @@ describe('range reads', () => {
 });
 
 describe('transactions', () => {
-  it('evaluates comparisons on the prior state, but reads its own writes', () => {
+  it("evaluates comparisons before any write, while reads see the transaction's own writes", () => {
     const store = new MvccStore();
     const ifMissing = { compare: [compare('a')], success: [{ requestRange: range('a') }] };
     const request = txn({
@@ -185,7 +185,7 @@ describe('transactions', () => {
     expect(succeeds({ target: 4, result: 0 })).toBe(true);
   });
 
-  it('yields first if earlier writes have used up the step budget', () => {
+  it('yields before starting if earlier writes have used up the step budget', () => {
     const store = new MvccStore();
     const keys = Array.from({ length: 2000 }, (_, i) => ({ requestPut: put(`key-${i}`) }));
     const finishedWithoutYield = Array.from({ length: 5 }, () => {
@@ -212,7 +212,7 @@ it('accepts a compaction at revision 0 once, like etcd', () => {
   expect(store.compact(0)).toEqual({ ok: false, error: 'compacted' });
 });
 
-it('hashes no versions for a negative revision, and reports that revision', () => {
+it('returns a hash that ignores all keys when asked for a negative revision', () => {
   const store = new MvccStore();
   const { hash, hashRevision } = unwrap(store.hash(-1));
   store.put(put('a'));
@@ -221,7 +221,7 @@ it('hashes no versions for a negative revision, and reports that revision', () =
   expect(unwrap(store.hash(-1))).toMatchObject({ hash, hashRevision });
 });
 
-it('computes a stable hash during concurrent writes, and holds back compaction', () => {
+it('hashes incrementally without being affected by concurrent writes and compactions', () => {
   const store = new MvccStore();
   for (let i = 0; i < 30; i += 1) store.put(put(`key-${i % 10}`, String(i)));
   store.compact(12);

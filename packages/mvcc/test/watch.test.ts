@@ -98,7 +98,7 @@ it('loses no events if a listener pauses all watchers during delivery', () => {
   expect(texts.filter((text) => text === '')).toHaveLength(1);
 });
 
-it('can start at the compacted revision, including its deletions, but not before it', () => {
+it('lets a watch start at the compacted revision, but not before it', () => {
   const store = new MvccStore();
   store.put(put('a', 'x'));
   store.deleteRange(deleteRange('a'));
@@ -125,7 +125,7 @@ it('omits a compacted prevKv even before its memory is freed', () => {
   expect(result).toMatchObject({ events: [{ prevKv: undefined }, { prevKv: { value: 'v3' } }] });
 });
 
-it('rejects an empty range, and treats an empty key as the first key', () => {
+it('rejects a watch on an empty range, but accepts an empty start key', () => {
   const request = {
     progressNotify: false,
     watchId: 0,

@@ -34,7 +34,7 @@ describe('non-ASCII bytes in a path', () => {
   const raw = Buffer.from('/v2/keys/日').toString('latin1');
   const encoded = '/v2/keys/%E6%97%A5';
 
-  it("percent-encodes them on the fast path and in Node's server, also in later requests", async () => {
+  it('percent-encodes them in every request, with and without the fast path', async () => {
     const upstream = await startNamedMember('served');
     const { url } = await startProxyFor([upstream.url]);
     const client = new RawClient(url);
@@ -137,7 +137,7 @@ describe('fast path', () => {
     expect(bytes).toBeGreaterThan(mebibytes * 1024 * 1024);
   });
 
-  it('responses pipelined requests in order', async () => {
+  it('responds to pipelined requests in order', async () => {
     let calls = 0;
     const upstream = await startMember((response) => {
       calls += 1;
@@ -209,7 +209,7 @@ describe('fast path failures', () => {
     expect(client.text).toMatch(/half$/);
   });
 
-  it('closes the member connection when the client disconnects, without marking the member failed', async () => {
+  it('does not mark the member as failed when the client disconnects', async () => {
     const upstream = await startMember(() => undefined);
     const { url, proxy, log } = await startProxyFor([upstream.url]);
     const client = new RawClient(url);

@@ -7,7 +7,7 @@ import { makeTestDir } from './support/fixture.js';
 
 const clusterFlags = ['-initial-cluster', 'n1=http://127.0.0.1:1'];
 
-it('prefers flags to variables, and defaults to read-write mode', () => {
+it('prefers flags to environment variables, and defaults to read-write mode', () => {
   const environment = {
     ETCD_DISCOVERY: 'http://127.0.0.1:1/token',
     ETCD_PROXY_FAILURE_WAIT: '7',
@@ -27,7 +27,7 @@ it('prefers flags to variables, and defaults to read-write mode', () => {
   });
 });
 
-it("accepts a member's flag, and logs that it has no effect", () => {
+it('accepts a flag that only applies to members, and logs that it has no effect', () => {
   const result = readProxyConfig([...clusterFlags, '-election-timeout', '500'], {});
 
   expect(result).toMatchObject({
@@ -66,7 +66,7 @@ it('needs no cluster flags if the data directory has saved peers', () => {
   expect(readProxyConfig(['-data-dir', dataDir], {}).kind).toBe('config');
 });
 
-it("rejects a member's data directory, which neither program could use afterwards", () => {
+it('rejects a data directory that belongs to a member', () => {
   const dataDir = makeTestDir();
   mkdirSync(join(dataDir, 'member'));
 

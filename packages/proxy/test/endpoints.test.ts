@@ -18,7 +18,7 @@ it('rotates which endpoint comes first', () => {
   expect(orders[3]).toBe(orders[0]);
 });
 
-it('skips a failed endpoint for exactly the failure wait', () => {
+it('skips a failed endpoint until failureWaitMs has passed', () => {
   const endpoints = createEndpoints('a', 'b');
 
   endpoints.markFailed('a', 100);
@@ -27,7 +27,7 @@ it('skips a failed endpoint for exactly the failure wait', () => {
   expect([...endpoints.available(5_100)].sort()).toEqual(['a', 'b']);
 });
 
-it('keeps skipping a failed endpoint after a refresh, and ignores unknown URLs', () => {
+it('keeps skipping a failed endpoint after the list is refreshed', () => {
   const endpoints = createEndpoints('a', 'b');
   endpoints.markFailed('a', 0);
   endpoints.markFailed('z', 0);

@@ -49,7 +49,7 @@ describe('forwarding a request', () => {
     });
   });
 
-  it('forwards an 11 MiB body, also when it is chunked and expects 100 Continue', async () => {
+  it('forwards an 11 MiB body, with a Content-Length or chunked', async () => {
     const upstream = await startMember((response, { body }) => response.end(String(body.length)));
     const { url } = await startProxyFor([upstream.url]);
     const body = Buffer.alloc(11 * 1024 * 1024, 'x');
@@ -64,7 +64,7 @@ describe('forwarding a request', () => {
     expect([withLength.text, chunked.text]).toEqual([String(body.length), String(body.length)]);
   });
 
-  it('rejects a larger body without contacting the member', async () => {
+  it('rejects a body over 11 MiB without contacting the member', async () => {
     const upstream = await startNamedMember('a');
     const { url } = await startProxyFor([upstream.url]);
 
@@ -151,7 +151,7 @@ describe('forwarding a response', () => {
     ]);
   });
 
-  it('streams the head immediately, then each event as it arrives', async () => {
+  it('streams the headers of a watch immediately, then each event as it arrives', async () => {
     let send: (text: string) => void = () => undefined;
     const upstream = await startMember((response) => {
       response.writeHead(200, { 'X-Etcd-Index': '7' });
@@ -173,7 +173,7 @@ describe('forwarding a response', () => {
     expect([response.headers['x-etcd-index'], received]).toEqual(['7', ['one', 'two']]);
   });
 
-  it('passes on the empty body with which a member ends a watch on graceful shutdown', async () => {
+  it('forwards an empty watch response, which a member sends when it shuts down', async () => {
     const upstream = await startMember((response) => {
       response.writeHead(200, { 'X-Etcd-Index': '7' });
       response.flushHeaders();
@@ -277,7 +277,7 @@ describe('write failover', () => {
     },
   );
 
-  it('does not retry when the member closes a reused connection', async () => {
+  it('does not retry a write when the member closes a reused connection', async () => {
     let calls = 0;
     const upstream = await startMember((response) => {
       calls += 1;
@@ -312,7 +312,7 @@ describe('read failover', () => {
     expect(bodies).toEqual(['good', 'good', 'good']);
   });
 
-  it('retries on a new connection when a reused one closes, without marking the member failed', async () => {
+  it('retries a read on a new connection when the member closes a reused one', async () => {
     let calls = 0;
     const upstream = await startMember((response) => {
       calls += 1;
@@ -354,7 +354,7 @@ describe('member connections', () => {
   });
 
   it.each(['before', 'after'])(
-    'closes the connection without marking the member failed if the client disconnects %s the response head',
+    'closes the member connection if the client disconnects %s the response headers',
     async (when) => {
       const upstream = await startMember((response) => {
         if (when === 'after') response.flushHeaders();

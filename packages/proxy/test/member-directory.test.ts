@@ -107,7 +107,7 @@ describe('the proxy/cluster file', () => {
     expect(() => createFixture({ dataDir })).toThrow(/cluster: larger than the limit of 1 MiB/);
   });
 
-  it('causes an error if it is unwritable at startup, but only a log line later', async () => {
+  it('must be writable at startup, while a later write failure is only logged', async () => {
     const peerServer = await startPeer(() => [toMemberInfo('http://c', 'http://new:1')]);
     const { directory, endpoints, log, file } = createFixture({ peerUrls: [peerServer.url] });
     mkdirSync(`${file}.bak`);
@@ -147,7 +147,7 @@ describe('refreshing the member list', () => {
     expect(endpoints.list(0)).toEqual(['http://c']);
   });
 
-  it('rejects a different cluster on the same addresses', async () => {
+  it('keeps the last members when the peers report a different cluster ID', async () => {
     let id = 'aa';
     const peerServer = await startPeer(
       () => [toMemberInfo(`http://${id}`, peerServer.url)],
@@ -185,7 +185,7 @@ describe('refreshing the member list', () => {
 });
 
 describe('refresh scheduling', () => {
-  it('refreshes quickly while no member is known, then at the interval, and early after a failure', async () => {
+  it('shortens the refresh interval while no member is known, and after a failure', async () => {
     let members: unknown[] = [];
     const peerServer = await startPeer(() => members);
     const { directory, clock } = createFixture({ peerUrls: [peerServer.url] });
@@ -212,7 +212,7 @@ describe('refresh scheduling', () => {
     expect([countBeforeInterval, countBeforeEarlyRefresh]).toEqual([3, 3]);
   });
 
-  it('stops on close(), even during a refresh, and writes nothing afterwards', async () => {
+  it('cancels a running refresh on close()', async () => {
     const frozen = await startRawMember((socket) => void socket.resume());
     const { directory, clock, file } = createFixture({ peerUrls: [frozen.url] });
     const started = directory.start();

@@ -36,7 +36,7 @@ async function respondingMembers(
   return [...names].sort().join();
 }
 
-it('probes a member once, probes it again after a restart, and skips it until it is serving', async () => {
+it('skips a restarted member until a probe shows that it is serving', async () => {
   const [a, b] = [await startProbedMember('a', true), await startProbedMember('b', true)];
   const { url } = await startProxyFor([a.url, b.url]);
   expect(await respondingMembers(url)).toBe('a,b');
@@ -52,7 +52,7 @@ it('probes a member once, probes it again after a restart, and skips it until it
 });
 
 it.each([false, 'silent'] as const)(
-  'does not tunnel gRPC clients to a member whose probe result is %s',
+  'does not send gRPC clients to a member that is not serving (probe: %s)',
   async (serves) => {
     const [a, b] = [await startProbedMember('<a>', serves), await startProbedMember('<b>', true)];
     const { url } = await startProxyFor([a.url, b.url]);

@@ -60,7 +60,7 @@ const startBatchMember = (onBatch: (paths: readonly string[], socket: Socket) =>
   });
 
 describe('pipelined reads', () => {
-  it('sends reads together, and routes each response correctly even if a client disconnects', async () => {
+  it('delivers each response to the right client when one client in the batch disconnects', async () => {
     const responders: (() => void)[] = [];
     const member = await startBatchMember((paths, socket) => {
       responders.push(() => void socket.write(paths.map((path) => responseFor(path)).join('')));
@@ -81,20 +81,17 @@ describe('pipelined reads', () => {
     ['responds with Connection: close', responseFor('a', 'Connection: close\r\n'), true],
     ['ends a response by closing the connection', 'HTTP/1.1 200 OK\r\n\r\na', true],
     ['stalls during a response', responseFor('abc').slice(0, -2), false],
-  ])(
-    'retries the remaining reads without marking the member failed when it %s',
-    async (_, batchResponse, shouldClose) => {
-      const member = await startBatchMember((paths, socket) => {
-        socket.write(paths.length === 1 ? responseFor(paths[0] ?? '') : batchResponse);
-        if (paths.length > 1 && shouldClose) socket.end();
-      });
+  ])('retries the remaining reads when the member %s', async (_, batchResponse, shouldClose) => {
+    const member = await startBatchMember((paths, socket) => {
+      socket.write(paths.length === 1 ? responseFor(paths[0] ?? '') : batchResponse);
+      if (paths.length > 1 && shouldClose) socket.end();
+    });
 
-      const { texts: bodies, available } = sendBatch(member.url, ['abc', 'b', 'c']);
-      await waitUntil(() => !bodies.includes(''));
+    const { texts: bodies, available } = sendBatch(member.url, ['abc', 'b', 'c']);
+    await waitUntil(() => !bodies.includes(''));
 
-      expect([bodies, available()[0]]).toEqual([['a', 'b', 'c'], member.url]);
-    },
-  );
+    expect([bodies, available()[0]]).toEqual([['a', 'b', 'c'], member.url]);
+  });
 });
 
 it.each([

@@ -20,7 +20,7 @@ import {
 } from './support/fixture.js';
 
 describe('client limit', () => {
-  it('evicts the oldest idle connections, keeps a watch open, and serves new requests', async () => {
+  it('evicts the oldest idle connections to admit new clients, but not a watch', async () => {
     const upstream = await startMember((response, { url }) => {
       if (url.includes('wait=true')) response.flushHeaders();
       else response.end('a');
@@ -167,7 +167,7 @@ describe('member selection', () => {
     expect(members.map((fake) => fake.requests.length)).toEqual([3, 3, 3]);
   });
 
-  it('skips a failed member for the failure wait, then uses it again', async () => {
+  it('skips a failed member until failureWaitMs has passed, then uses it again', async () => {
     const clock = new ManualClock();
     const [healthy, failing] = [await startNamedMember('good'), await startNamedMember('bad')];
     const { url, proxy } = await startProxyFor([healthy.url, failing.url], { clock });
@@ -188,7 +188,7 @@ describe('member selection', () => {
     expect(recovered.requests).toHaveLength(1);
   });
 
-  it('fails a read over to the next member after 5 s without a response', async () => {
+  it('retries a read on the next member after 5 s without a response', async () => {
     const clock = new ManualClock();
     const [frozen, healthy] = [await startMember(() => undefined), await startNamedMember('good')];
     const { url, proxy } = await startProxyFor([frozen.url, healthy.url], { clock });
@@ -208,23 +208,20 @@ describe('member selection', () => {
   it.each([
     ['a write', 'PUT', '/v2/keys/a'],
     ['a quorum read', 'GET', '/v2/keys/a?quorum=true&wait=true'],
-  ])(
-    "gives up on %s after 10 s without a response, which exceeds the member's own timeout",
-    async (_label, method, path) => {
-      const clock = new ManualClock();
-      const frozen = await startMember(() => undefined);
-      const { url } = await startProxyFor([frozen.url], { clock });
-      const pending = sendRequest(url, path, { method });
-      await waitUntil(() => frozen.requests.length === 1);
+  ])('returns 502 for %s after 10 s without a response', async (_label, method, path) => {
+    const clock = new ManualClock();
+    const frozen = await startMember(() => undefined);
+    const { url } = await startProxyFor([frozen.url], { clock });
+    const pending = sendRequest(url, path, { method });
+    await waitUntil(() => frozen.requests.length === 1);
 
-      await clock.advance(9_999);
-      await sendRequest(url, '/metrics');
-      const openSockets = frozen.sockets.size;
-      await clock.advance(1);
+    await clock.advance(9_999);
+    await sendRequest(url, '/metrics');
+    const openSockets = frozen.sockets.size;
+    await clock.advance(1);
 
-      expect([openSockets, (await pending).status]).toEqual([1, 502]);
-    },
-  );
+    expect([openSockets, (await pending).status]).toEqual([1, 502]);
+  });
 
   it('lets a member hold a watch indefinitely', async () => {
     const clock = new ManualClock();
@@ -258,7 +255,7 @@ describe('member selection', () => {
     expect((await sendRequest(url, '/x')).text).toBe('second');
   });
 
-  it("skips members that advertise the proxy's own address, under any name", async () => {
+  it("skips members that advertise the proxy's own address, by IP or as localhost", async () => {
     const unusedUrl = await refusingUrl();
     const { port } = new URL(unusedUrl);
     const healthy = await startNamedMember('good');
@@ -271,7 +268,7 @@ describe('member selection', () => {
     expect(proxy.endpoints()).toEqual([healthy.url]);
   });
 
-  it('skips every local address on its own port when it listens on all addresses', async () => {
+  it("skips all local addresses with the proxy's port when it listens on 0.0.0.0", async () => {
     const { port } = new URL(await refusingUrl());
     const healthy = await startNamedMember('good');
     const selfUrls = ['127.0.0.1', '127.9.0.1', 'localhost', '0.0.0.0'].map(
@@ -303,7 +300,7 @@ describe('read and write timeouts', () => {
     await waitUntil(() => silent.sockets.size === 0);
   });
 
-  it('reports an unknown outcome when a member stops reading a write', async () => {
+  it('reports an unknown outcome when a member stops reading the body of a write', async () => {
     const stuck = await startRawMember((socket) => void socket.pause());
     const { url } = await startProxyFor([stuck.url], { writeTimeoutMs: 300 });
 
@@ -412,7 +409,7 @@ describe('lifecycle', () => {
 });
 
 describe('members without the v2 API', () => {
-  it('logs such a member only once', async () => {
+  it('logs only one error for a member that lacks the v2 API', async () => {
     const upstream = await startMember((response, { url }) => {
       if (url === '/version') response.end('{"etcdserver":"3.4.23"}');
       else response.writeHead(404, { 'Content-Length': 19 }).end('404 page not found\n');

@@ -89,7 +89,7 @@ describe.runIf(missing.length === 0)('proxy in front of a real etcd', () => {
     rmSync(dataDir.path, { recursive: true, force: true });
   });
 
-  it("serves etcdctl, streams watches, and writes a data directory that etcd's proxy can use", async () => {
+  it("works with etcdctl, and writes a data directory that etcd's own proxy can reuse", async () => {
     const dir = join(dataDir.path, 'rw');
     const ours = await startProxyProcess(ourEtcd, 'on', dir);
 

@@ -44,7 +44,7 @@ describe('ResponseParser', () => {
     },
   );
 
-  it.each(Object.values(responses))('keeps the bytes that follow the response %j', (text) => {
+  it.each(Object.values(responses))('returns the bytes after the response %j in `rest`', (text) => {
     const parser = new ResponseParser('GET');
 
     const chunk = parser.read(Buffer.from(`${text}HTTP/1.1`));

@@ -53,7 +53,7 @@ describe('HTTP/2 tunnel', () => {
     expect(proxy.endpoints()).toEqual([member.url]);
   });
 
-  it('closes the connection if the member stays silent, or if no member is left', async () => {
+  it('closes the client connection if the member never responds, or if no member is available', async () => {
     const fastClock: Clock = {
       ...systemClock,
       setTimer: (delayMs, callback, options) =>
@@ -77,28 +77,25 @@ describe('HTTP/2 tunnel', () => {
   it.each([
     ['closes', (socket: Socket) => void socket.end(), undefined],
     ['resets', (socket: Socket) => void socket.resetAndDestroy(), 'ECONNRESET'],
-  ])(
-    'propagates the end when the member %s the connection, and uses another member next time',
-    async (_, closeSocket, code) => {
-      const sockets: Socket[] = [];
-      const members = ['a', 'b'].map((name) =>
-        startEchoMember(name, (socket) => void sockets.push(socket)),
-      );
-      const { url } = await startProxyFor((await Promise.all(members)).map((fake) => fake.url));
-      const client = connectHttp2Client(url);
-      const errors: (string | undefined)[] = [];
-      client.socket.on('error', (error: NodeJS.ErrnoException) => errors.push(error.code));
-      const first = await client.readUntil('SM\r\n\r\n');
+  ])('disconnects the client when the member %s the connection', async (_, closeSocket, code) => {
+    const sockets: Socket[] = [];
+    const members = ['a', 'b'].map((name) =>
+      startEchoMember(name, (socket) => void sockets.push(socket)),
+    );
+    const { url } = await startProxyFor((await Promise.all(members)).map((fake) => fake.url));
+    const client = connectHttp2Client(url);
+    const errors: (string | undefined)[] = [];
+    client.socket.on('error', (error: NodeJS.ErrnoException) => errors.push(error.code));
+    const first = await client.readUntil('SM\r\n\r\n');
 
-      for (const socket of sockets) closeSocket(socket);
-      await waitUntil(() => client.isClosed);
+    for (const socket of sockets) closeSocket(socket);
+    await waitUntil(() => client.isClosed);
 
-      expect(errors).toEqual(code === undefined ? [] : [code]);
-      expect((await connectHttp2Client(url).readUntil('SM\r\n\r\n')).slice(0, 3)).toBe(
-        first.includes('a') ? '<b>' : '<a>',
-      );
-    },
-  );
+    expect(errors).toEqual(code === undefined ? [] : [code]);
+    expect((await connectHttp2Client(url).readUntil('SM\r\n\r\n')).slice(0, 3)).toBe(
+      first.includes('a') ? '<b>' : '<a>',
+    );
+  });
 
   it('closes the member connection when the client disconnects', async () => {
     const member = await startEchoMember('member');
@@ -189,7 +186,7 @@ it.each([
   ['/v3beta/lock/lock', 0],
   ['/v3alpha/election/campaign', 0],
   ['/v3/kv/put', 1],
-])('forwards the JSON call %s with %i response timeouts', async (path, expectedCount) => {
+])('forwards the v3 JSON call %s with %i timeout timer(s)', async (path, expectedCount) => {
   let timeoutCount = 0;
   const clock: Clock = {
     ...systemClock,
@@ -228,7 +225,7 @@ describe('WebSocket tunnel', () => {
     await waitUntil(() => member.sockets.size === 0);
   });
 
-  it('ignores the upgrade on other paths, and rejects it in readonly mode', async () => {
+  it('does not tunnel a WebSocket request outside the v3 API, or in readonly mode', async () => {
     const member = await startNamedMember('plain');
     const { url } = await startProxyFor([member.url]);
     const readonlyProxy = await startProxyFor([member.url], { mode: 'readonly' });

@@ -19,7 +19,7 @@ import {
 describe('fast failover', () => {
   const random = { next: () => 0.5 };
 
-  it("staggers the followers' wake-ups by rank when the leader is lost", () => {
+  it("staggers the followers' elections by rank when the leader is lost", () => {
     const delays = ['a', 'b', 'd'].map((id) => {
       const harness = new Harness({
         voters: ['a', 'b', 'c', 'd'],
@@ -55,7 +55,7 @@ describe('fast failover', () => {
     ]);
   });
 
-  it('ends the lease only when the current leader is reported lost', () => {
+  it('votes for another candidate only after the current leader is reported lost', () => {
     const harness = new Harness({ term: 1 });
     harness.step(heartbeat('b', 1));
     const before = harness.step(voteRequest('c', 2, [0, 0]));
@@ -83,7 +83,7 @@ describe('fast failover', () => {
     expect(rounds).toBe(3);
   });
 
-  it('ignores a lost leader and restored connections when quickAttempts is 0', () => {
+  it('starts no fast election when quickAttempts is 0', () => {
     const harness = new Harness({ term: 1, config: { preVote: true, quickAttempts: 0 } });
     harness.step(heartbeat('b', 1));
 
@@ -117,7 +117,7 @@ describe('fast failover', () => {
     expect([before, harness.core.term]).toEqual([['candidate', 2], 3]);
   });
 
-  it('counts the vote of the lost leader if it comes back in a two-voter cluster', () => {
+  it('counts the vote of a lost leader that restarts in a two-voter cluster', () => {
     const harness = new Harness({ term: 1, voters: ['a', 'b'], config: { preVote: true } });
     harness.step(heartbeat('b', 1));
     harness.core.leaderLost('b');
@@ -130,7 +130,7 @@ describe('fast failover', () => {
     expect(harness.core.role).toBe('leader');
   });
 
-  it('recovers from a false report of a lost leader on the next heartbeat', () => {
+  it('follows a leader that was wrongly reported lost again after its next heartbeat', () => {
     const harness = new Harness({ term: 1 });
     harness.step(heartbeat('b', 1));
     harness.core.leaderLost('b');
@@ -203,7 +203,7 @@ describe('flow control', () => {
     expect(harness.core.propose(payload).ok).toBe(true);
   });
 
-  it('accepts a single proposal that exceeds the limit', () => {
+  it('accepts an oversized proposal if nothing else is uncommitted', () => {
     const harness = createStableLeader({ config: { maxUncommittedBytes: 10 } });
 
     expect(harness.core.propose(payload).ok).toBe(true);
@@ -257,7 +257,7 @@ describe('delayed disk writes', () => {
     expect([harness.core.term, harness.core.role]).toEqual([1, 'leader']);
   });
 
-  it('does not elect a single voter when only its vote from an older term is saved', () => {
+  it('does not elect a single voter until its vote in the current term is saved', () => {
     const harness = new Harness({ voters: ['a'] });
     harness.core.campaign();
     const firstReady = harness.takeReady();
@@ -294,7 +294,7 @@ describe('delayed disk writes', () => {
     expect([harness.core.status().stableIndex, harness.applied]).toEqual([2, [1]]);
   });
 
-  it('does not mark a replacement entry stable before a Ready has returned it', () => {
+  it('does not mark an entry stable when only the entry that it overwrote was saved', () => {
     const harness = new Harness({ term: 1 });
     const firstReady = harness.stepUnsaved(append('b', 1, [0, 0], [1, 1]));
     harness.core.step(append('c', 2, [1, 1], [2]));
@@ -304,7 +304,7 @@ describe('delayed disk writes', () => {
     expect(harness.core.status().stableIndex).toBe(1);
   });
 
-  it('holds back the replies of a Ready with nothing to save until earlier Readys are saved', () => {
+  it('delays a heartbeat reply until earlier Readys are saved', () => {
     const harness = new Harness({ term: 1 });
     harness.stepUnsaved(append('b', 1, [0, 0], [1]));
 

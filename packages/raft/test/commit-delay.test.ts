@@ -59,7 +59,7 @@ describe('delayed commit index', () => {
     expect(fireWake(harness, wakeTokens(harness)[0])).toEqual(['b 2', 'c 2']);
   });
 
-  it('is sent to followers that have the entry, and after a new delay to those that get it later', () => {
+  it('is sent to a slow follower after a second delay, once it has the entry', () => {
     const harness = createLeader();
     harness.propose();
     harness.acknowledge('b', 2);
@@ -82,7 +82,7 @@ describe('delayed commit index', () => {
     expect(fireWake(harness, wakeTokens(harness)[0])).toEqual(['b 3']);
   });
 
-  it('waits again if an append carried the previous index, and ignores stale wake-ups', () => {
+  it('gets a new delay if an append has already carried the previous commit index', () => {
     const harness = createLeader();
     harness.propose();
     harness.propose();
@@ -114,7 +114,7 @@ describe('delayed commit index', () => {
     expect([immediate, next]).toEqual([['b 2', 'c 2'], []]);
   });
 
-  it('is delayed as usual after a membership change whose commit is not saved yet', () => {
+  it('is still delayed while the commit of an earlier membership change is being saved', () => {
     const harness = createLeader();
     harness.proposeMembership('update', 'c');
     harness.propose();
@@ -128,7 +128,7 @@ describe('delayed commit index', () => {
   });
 
   it.each([false, true])(
-    'is sent immediately to a follower with a waiting proposal (followed by a read: %s)',
+    'is sent immediately to a follower whose client awaits a proposal (with a read: %s)',
     (withRead) => {
       const harness = createLeader();
       harness.core.propose(new Uint8Array(1), 'c');
@@ -154,7 +154,7 @@ describe('delayed commit index', () => {
     ).toEqual([[], ['c 2']]);
   });
 
-  it('is sent to a follower with a waiting read once it has the read index, but not for later entries', () => {
+  it('is sent immediately to a follower whose client awaits a read, up to the read index', () => {
     const harness = createLeader([1, 1, 1]);
     harness.propose();
     harness.propose();
@@ -222,7 +222,7 @@ describe('a leader with a delayed commit index', () => {
 });
 
 describe('commit index without a delay', () => {
-  it('is not sent again to a follower that got it with an append, even after a heartbeat', () => {
+  it('is not repeated after a follower has received it with an append', () => {
     const harness = createStableLeader();
     harness.propose();
     harness.acknowledge('b', 2);
@@ -234,7 +234,7 @@ describe('commit index without a delay', () => {
     expect([onTick, after]).toEqual([['b 2', 'c 1'], []]);
   });
 
-  it('is not overstated in heartbeats while a membership change is pending', () => {
+  it('excludes a membership change that is not committed yet', () => {
     const harness = createStableLeader({ voters: ['a', 'b', 'c', 'd', 'e'] });
     harness.proposeMembership('update', 'b');
     harness.acknowledge('b', 2);
@@ -243,9 +243,9 @@ describe('commit index without a delay', () => {
   });
 });
 
-describe('acknowledgments', () => {
+describe('an acknowledgment', () => {
   it.each([0, delayMs])(
-    'produces no Ready for a duplicate acknowledgment, with a commit delay of %i ms',
+    'produces no Ready if it is a duplicate (commit delay: %i ms)',
     (commitDelayMs) => {
       const harness = createStableLeader({ config: { commitDelayMs } });
 
@@ -255,7 +255,7 @@ describe('acknowledgments', () => {
     },
   );
 
-  it('produces no Ready if the commit delay has already started', () => {
+  it('produces no Ready if a delayed commit index is already scheduled', () => {
     const harness = createLeader();
     harness.propose();
     harness.acknowledge('b', 2);

@@ -48,7 +48,7 @@ describe('3.10 leadership transfer', () => {
     expect([before, harness.core.propose(new Uint8Array(1)).ok]).toEqual([false, true]);
   });
 
-  it('makes the target campaign immediately, and voters ignore their lease', () => {
+  it('elects the target without a pre-vote, even while voters still hear from the leader', () => {
     const harness = new Harness({ term: 1, config: { preVote: true } });
     harness.step(heartbeat('b', 1));
 
@@ -100,7 +100,7 @@ describe('4.1 one membership change at a time', () => {
     ['add', 'd', 'add', 'e'],
     ['remove', 'b', 'remove', 'c'],
   ] as const)(
-    'blocks a second change: %s %s is pending, so %s %s is rejected',
+    'while %s %s is pending, rejects %s %s',
     (firstKind, firstNode, secondKind, secondNode) => {
       const harness = createStableLeader();
       harness.core.proposeMembership(membershipChange(firstKind, firstNode));
@@ -142,7 +142,7 @@ describe('4.1 one membership change at a time', () => {
   });
 
   it.each(['update', 'remove'] as const)(
-    'leaves the voters unchanged on %s of a non-voter',
+    'leaves the voters unchanged when asked to %s a non-voter',
     (kind) => {
       const harness = createStableLeader({ voters: ['a'] });
 
@@ -233,7 +233,7 @@ describe('4.1 one membership change at a time', () => {
 });
 
 describe('4.2 removed and joining members', () => {
-  it('makes a removed leader reject proposals, notify the others and step down (4.2.2)', () => {
+  it('makes a removed leader step down once the other voters confirm the removal (4.2.2)', () => {
     const harness = createStableLeader();
     harness.proposeMembership('remove', 'a');
 
@@ -261,7 +261,7 @@ describe('4.2 removed and joining members', () => {
     expect([before, harness.core.role]).toEqual(['leader', 'follower']);
   });
 
-  it('makes a leader leave the voters and reject requests once its removal is committed', () => {
+  it('rejects proposals and reads on a leader whose removal is committed', () => {
     const harness = createStableLeader();
     harness.proposeMembership('remove', 'a');
     harness.acknowledge('b', 2);
@@ -450,7 +450,7 @@ describe('9.6 pre-vote', () => {
     expect(reply).toMatchObject({ granted: false, term: 1 });
   });
 
-  it('ignores a granted pre-vote for a term that has already been reached', () => {
+  it("ignores a pre-vote that was granted in an earlier term's election", () => {
     const harness = new Harness({ term: 3, config });
     harness.campaign();
     harness.step({ ...preVoteReply('c', 4, false) });
@@ -461,7 +461,7 @@ describe('9.6 pre-vote', () => {
     expect([harness.core.role, harness.core.term]).toEqual(['preCandidate', 4]);
   });
 
-  it('adopts the higher term of a rejection', () => {
+  it('adopts the higher term of a voter that rejects the pre-vote', () => {
     const harness = new Harness({ term: 3, config });
     harness.campaign();
 
@@ -470,7 +470,7 @@ describe('9.6 pre-vote', () => {
     expect([harness.core.role, harness.core.term]).toEqual(['follower', 8]);
   });
 
-  it('lets a member with a higher term rejoin by reporting that term to the leader', () => {
+  it('makes a stale leader step down when a rejoining member replies with a higher term', () => {
     const harness = new Harness({ term: 9, config });
     const leader = createStableLeader();
 

@@ -37,7 +37,7 @@ it('requests pre-votes for the next term', () => {
   ]);
 });
 
-it("lets a learner's lease on a silent leader expire after one election timeout", () => {
+it('lets a learner vote once its leader has been silent for an election timeout', () => {
   const snapshot = { index: 1, term: 1, voters: ['b', 'c'], learners: ['a'] };
   const harness = new Harness({ snapshot, config: { random: { next: () => 0 } } });
   harness.step(heartbeat('b', 1));
@@ -74,7 +74,7 @@ describe('fast election', () => {
     expect(filterByKind(sent, 'voteReply')).toMatchObject([{ to: 'd', granted: true }]);
   });
 
-  it('restarts after giving up when a connection returns, but not on a stale wake-up', () => {
+  it('starts again after its last attempt only when a voter becomes reachable', () => {
     const harness = createFollowerOfLostLeader(1);
     fireWake(harness);
     fireWake(harness);
@@ -90,7 +90,7 @@ describe('fast election', () => {
   });
 });
 
-it('ignores a wake-up that it requested as leader after becoming a follower', () => {
+it('ignores a timer from its time as leader after becoming a follower', () => {
   const harness = createStableLeader({ config: { commitDelayMs: 7 } });
   harness.step(append('b', 2, [1, 1], []));
 
@@ -99,7 +99,7 @@ it('ignores a wake-up that it requested as leader after becoming a follower', ()
   expect(harness.core.status()).toMatchObject({ role: 'follower', term: 2, leader: 'b' });
 });
 
-it('makes a former single voter campaign after it loses contact with a new voter', () => {
+it('makes a former single voter campaign when the newly added voter does not reply', () => {
   const harness = createStableLeader({ voters: ['a'] });
   harness.proposeMembership('add', 'b');
 

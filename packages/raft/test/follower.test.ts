@@ -16,7 +16,7 @@ function createCompactedFollower(): Harness {
 }
 
 describe('an append below the commit index', () => {
-  it("is acknowledged up to the commit index, not to the end of the follower's log", () => {
+  it('is acknowledged only up to the commit index', () => {
     // Entries 3 and 4 came from an earlier leader. The current leader may not have them.
     const harness = new Harness({ log: [1, 1, 2, 2], term: 3, commit: 2 });
 
@@ -67,7 +67,7 @@ describe('a heartbeat that advances the commit index', () => {
     return harness;
   }
 
-  it('gets no reply right after an acknowledged append', () => {
+  it('gets no reply if the follower has just acknowledged an append', () => {
     const harness = createFollower();
 
     expect(harness.step(heartbeat('b', 1, 1))).toEqual([]);
@@ -88,7 +88,7 @@ describe('a heartbeat that advances the commit index', () => {
   });
 
   // Otherwise a leader on a slow link might not hear from the follower in time.
-  it('gets a reply after a tick without one, so that a leader on a slow link still hears from the follower', () => {
+  it('gets a reply if the follower has not replied since its last tick', () => {
     const harness = createFollower();
     harness.tick(1);
 

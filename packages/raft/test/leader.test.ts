@@ -32,7 +32,7 @@ describe('quorum', () => {
     [fourVoters, ['b'], 'follower'],
     [fourVoters, ['b', 'c'], 'leader'],
   ])(
-    'checks the quorum of voters %j: with replies from %j, the leader ends up as %s',
+    'with voters %j and replies only from %j, CheckQuorum leaves the leader as %s',
     (voters, responders, role) => {
       const harness = createStableLeader({ voters });
 
@@ -94,7 +94,7 @@ describe('read index', () => {
 });
 
 describe('reads', () => {
-  it('confirms a postponed read only once, however many entries commit', () => {
+  it('confirms a postponed read only once, even as more entries commit', () => {
     const harness = new Harness({ log: [1], commit: 1 });
     harness.becomeLeader('b');
     harness.core.requestRead(1);
@@ -179,7 +179,7 @@ describe('limits', () => {
 });
 
 describe('a reelected leader', () => {
-  it('forgets the proposals, membership changes and transfers of its earlier term', () => {
+  it('forgets the pending proposals, membership change and transfer of its earlier term', () => {
     const harness = createStableLeader({ config: { maxUncommittedBytes: 150 } });
     for (let i = 0; i < 3; i += 1) harness.propose();
     harness.proposeMembership('add', 'd');
@@ -218,7 +218,7 @@ describe('a leader', () => {
     expect(harness.core.role).toBe('leader');
   });
 
-  it('ignores campaign() and reports that it is lost itself', () => {
+  it('stays leader when told to campaign or that its own process is gone', () => {
     const harness = createStableLeader();
 
     harness.core.leaderLost('a');
@@ -230,7 +230,7 @@ describe('a leader', () => {
     ]);
   });
 
-  it('announces the commit index when its own save completes the quorum', () => {
+  it('sends the new commit index when its own disk write completes the quorum', () => {
     const harness = createStableLeader();
     harness.core.propose(new Uint8Array(1));
     const { number } = harness.takeReady();
@@ -242,7 +242,7 @@ describe('a leader', () => {
     expect(heartbeats.map(({ to, commit }) => `${to} ${commit}`)).toContain('b 2');
   });
 
-  it('probes at the index that the follower hints', () => {
+  it('probes a follower at the index hinted in its rejection', () => {
     const harness = new Harness({ log: [1, 1, 1, 1, 1] });
     harness.becomeLeader('b');
     const rejection = { accepted: false, index: 5, hintIndex: 3, hintTerm: 1 } as const;
@@ -300,7 +300,7 @@ describe('a leader', () => {
     [16 + 16 + 10, true],
     [16 + 16 + 9, false],
   ])(
-    'counts inherited entries only if uncommitted (limit: %i bytes, accepted: %s)',
+    "counts only the previous leader's uncommitted entries toward the limit (%i bytes, accepted: %s)",
     (maxBytes, ok) => {
       const harness = new Harness({
         log: [1, 1, 1],
@@ -320,7 +320,7 @@ it.each([
   ['update', 'b', [], 5],
   ['remove', 'a', ['b', 'c'], 6],
 ] as const)(
-  'probes a live follower that is missing sent entries, after proposing %s %s',
+  'probes a follower that replies to heartbeats but not appends (pending change: %s %s)',
   (kind, node, ackers, commit) => {
     const harness = createStableLeader({ voters: fourVoters, log: [1, 1, 1, 1] });
     harness.proposeMembership(kind, node);
@@ -373,7 +373,7 @@ describe('isLeaving', () => {
     ['remove', [false, false, true, true]],
     ['update', [false, false, false, true]],
   ] as const)(
-    'is true only for non-members and members with a pending removal (%s c)',
+    'is true only for non-members and members with a pending removal (pending change: %s c)',
     (kind, expected) => {
       const harness = createStableLeader();
       harness.proposeMembership(kind, 'c');
@@ -397,7 +397,7 @@ it.each([
   [26 + 64 + 6, true],
   [26 + 64 + 5, false],
 ])(
-  'counts the context of a membership change toward the limit (limit: %i bytes, accepted: %s)',
+  'counts the context of a membership change toward maxUncommittedBytes (%i, accepted: %s)',
   (maxUncommittedBytes, ok) => {
     const { core } = createStableLeader({ config: { maxUncommittedBytes } });
     core.propose(new Uint8Array(10));

@@ -22,7 +22,7 @@ function createLeaderWithLearner(
 }
 
 describe('a leader with a learner', () => {
-  it('adds a learner when the entry commits, and then replicates to it', () => {
+  it('replicates to a new learner once its addition is committed', () => {
     const harness = new Harness({ term: 1 });
     harness.becomeLeader('b');
     harness.acknowledge('b', 1);
@@ -100,7 +100,7 @@ describe('a leader with a learner', () => {
     expect(harness.drain()).toEqual([]);
   });
 
-  it('promotes a learner with an add change, and then counts its acknowledgments', () => {
+  it("counts a learner's acknowledgments after promoting it to voter", () => {
     const harness = createLeaderWithLearner(['a', 'b']);
     harness.acknowledge('l', 2);
     harness.proposeMembership('add', 'l');
@@ -139,7 +139,7 @@ describe('a leader with a learner', () => {
     expect(createLeaderWithLearner().core.isLeaving('l')).toBe(false);
   });
 
-  it('passes the learners to a new member in a snapshot', () => {
+  it('restores the list of learners from a received snapshot', () => {
     const meta = { index: 5, term: 1, voters: ['b', 'c'], learners: ['a', 'l'] };
     const harness = new Harness({ voters: [] });
 

@@ -136,7 +136,7 @@ describe('Log', () => {
     );
   });
 
-  it('finds the last entry at or below a term, like a linear search from the end', () => {
+  it('finds the same index in lastIndexWithTermAtMost as a linear search', () => {
     const terms = fc.array(fc.integer({ min: 0, max: 3 }), { maxLength: 20 });
     const query = fc.record({ index: fc.nat(25), term: fc.nat(12) });
     fc.assert(

@@ -19,12 +19,15 @@ describe('a log recovered with a snapshot', () => {
     ['only older entries', entries(1, 3), 6, 5],
     ['entries up to the snapshot', entries(1, 5), 1, 5],
     ['entries past the snapshot', entries(3, 7), 3, 7],
-  ])('has the right bounds with %s', (_, recovered, firstIndex, lastIndex) => {
-    const log = new Log(snapshot(5), recovered);
+  ])(
+    'has the right first and last index when the disk has %s',
+    (_, recovered, firstIndex, lastIndex) => {
+      const log = new Log(snapshot(5), recovered);
 
-    expect([log.firstIndex, log.lastIndex]).toEqual([firstIndex, lastIndex]);
-    expect(log.lastTerm).toBe(firstIndex > lastIndex ? 2 : 1);
-  });
+      expect([log.firstIndex, log.lastIndex]).toEqual([firstIndex, lastIndex]);
+      expect(log.lastTerm).toBe(firstIndex > lastIndex ? 2 : 1);
+    },
+  );
 });
 
 describe('Log.term', () => {
@@ -141,21 +144,24 @@ describe('submitted and stable indexes', () => {
     ['all new entries', 6, 3, 5, []],
     ['submitted entries', 5, 3, 4, []],
     ['durable entries', 2, 1, 1, []],
-  ])('stays within the log after truncating %s', (_, from, stable, submitted, unsubmitted) => {
-    const log = createPartlySavedLog();
+  ])(
+    'do not exceed the last index after truncating %s',
+    (_, from, stable, submitted, unsubmitted) => {
+      const log = createPartlySavedLog();
 
-    log.truncateFrom(from, 0);
+      log.truncateFrom(from, 0);
 
-    expect([log.stableIndex, log.submittedIndex]).toEqual([stable, submitted]);
-    expect(indexes(log.takeUnsubmitted())).toEqual(unsubmitted);
-  });
+      expect([log.stableIndex, log.submittedIndex]).toEqual([stable, submitted]);
+      expect(indexes(log.takeUnsubmitted())).toEqual(unsubmitted);
+    },
+  );
 
   it.each([
     ['one of two submitted entries', 4, 4],
     ['all submitted entries', 5, 5],
     ['more entries than were submitted', 7, 5],
     ['entries that were already durable', 2, 3],
-  ])('has the right stable index after saving %s', (_, index, stable) => {
+  ])('advance correctly after saving %s', (_, index, stable) => {
     const log = createPartlySavedLog();
 
     log.markStable(index);
@@ -163,7 +169,7 @@ describe('submitted and stable indexes', () => {
     expect(log.stableIndex).toBe(stable);
   });
 
-  it('submits each entry only once', () => {
+  it('ensure that each entry is passed to the host only once', () => {
     const log = createPartlySavedLog();
 
     expect(indexes(log.takeUnsubmitted())).toEqual([6, 7]);

@@ -41,7 +41,7 @@ describe('membership changes', () => {
   it.each([
     ['addLearner', 'b'],
     ['update', 'b'],
-  ] as const)('keeps a voter as a voter on %s %s', (kind, node) => {
+  ] as const)('does not demote a voter on the change %s %s', (kind, node) => {
     const { voters, learners } = createFollower([kind, node]).core.status();
 
     expect([voters, learners]).toEqual([['a', 'b', 'c'], []]);
@@ -58,7 +58,7 @@ describe('membership changes', () => {
     });
   });
 
-  it('does not block a new leader with a change that an earlier leader committed', () => {
+  it('lets a new leader propose a change after one that its predecessor committed', () => {
     const harness = createFollower(['add', 'd']);
     harness.tick(20);
     harness.becomeLeader('b', 'c');
@@ -106,7 +106,7 @@ describe('a removed member', () => {
   const heartbeatCommits = (sent: readonly Message[]): unknown =>
     filterByKind(sent, 'heartbeat').map(({ to, commit }) => `${to} ${commit}`);
 
-  it('is notified once it has the removal entry, with a commit index capped at its log', () => {
+  it('is notified of its removal only after it has acknowledged that entry', () => {
     const harness = createStableLeader();
     harness.proposeMembership('remove', 'c');
     harness.propose();
@@ -120,7 +120,7 @@ describe('a removed member', () => {
     expect(heartbeatCommits(afterAck)).toEqual(['c 2']);
   });
 
-  it('stops being the transfer target, while a transfer to another member continues', () => {
+  it('cancels a leadership transfer only if it was the target', () => {
     const [removedTarget, remainingTarget] = ['c', 'b'].map((target) => {
       const harness = createStableLeader();
       harness.core.proposeMembership(membershipChange('remove', 'c'));
@@ -143,7 +143,7 @@ describe('a removed member', () => {
 });
 
 describe('a removed leader', () => {
-  it('steps down only after a majority confirms the removal round, not an earlier read round', () => {
+  it('does not step down on replies to heartbeats that were sent before its removal', () => {
     const harness = createStableLeader();
     harness.core.requestRead(1);
     const [{ readRound } = { readRound: 0 }] = filterByKind(harness.drain(), 'heartbeat');

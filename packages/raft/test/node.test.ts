@@ -55,7 +55,7 @@ describe('Ready', () => {
     [47, 2],
     [48, 3],
   ])(
-    'respects maxCommittedBytes %s by applying %s of three entries',
+    'with a maxCommittedBytes of %s, contains %s of three committed entries',
     (maxCommittedBytes, count) => {
       const harness = new Harness({ log: [1, 1, 1], commit: 3, config: { maxCommittedBytes } });
 
@@ -86,7 +86,7 @@ describe('RaftNode.saved', () => {
     expect(stableIndexes).toEqual([2, 4, 6]);
   });
 
-  it('does not release a membership change until the Ready with its commit is saved', () => {
+  it('allows a membership change to be applied only once its commit is saved', () => {
     const harness = new Harness({ term: 1 });
     const addEntry = {
       ...entry(2, 1),
@@ -113,7 +113,7 @@ describe('RaftNode.saved', () => {
     expect([stableIndexOf(harness), harness.core.commit]).toEqual([1, 0]);
   });
 
-  it('does not win a later term with more voters using a solo vote from an earlier term', () => {
+  it('does not elect a candidate on the solo vote that it saved in an earlier term', () => {
     const harness = new Harness({ voters: ['a'] });
     harness.core.campaign();
     const soloReady = harness.takeReady();
@@ -214,7 +214,7 @@ it('keeps a membership change pending until that entry is applied', () => {
   expect(pending).toEqual([3, undefined]);
 });
 
-it('reports each index separately in its status', () => {
+it('reports the first, applied, commit, stable and last indexes in its status', () => {
   const snapshot: SnapshotMeta = { index: 20, term: 2, voters };
   const harness = new Harness({ snapshot, log: [3, 3, 3], config: { maxCommittedBytes: 1 } });
   harness.becomeLeader('b');

@@ -56,7 +56,7 @@ describe('5.1 terms', () => {
     expect(sent).toMatchObject([{ kind: 'appendReply', to: 'b', term: 5, accepted: false }]);
   });
 
-  it('rejects a vote request from an older term with the current term', () => {
+  it('rejects a vote request from an older term and replies with the current term', () => {
     const harness = new Harness({ term: 5 });
 
     const sent = harness.step(voteRequest('b', 3, [9, 3]));
@@ -131,7 +131,7 @@ describe('5.2 leader election', () => {
     [5, 2, 2, 'leader'],
     [5, 1, 3, 'follower'],
   ] as const)(
-    'tallies votes among %i members: %i grants and %i rejections make a %s',
+    'among %i members, a candidate with %i grants and %i rejections ends up as %s',
     (size, grants, rejections, role) => {
       const voters = ['a', 'b', 'c', 'd', 'e'].slice(0, size);
       const harness = new Harness({ voters });
@@ -265,7 +265,7 @@ describe('5.3 log replication', () => {
     expect(harness.applied).toEqual([1, 2]);
   });
 
-  it("caps a follower's commit index at the last entry that the append verified", () => {
+  it("does not let a follower commit past the last entry of the leader's append", () => {
     const harness = new Harness({ log: [1, 1, 1, 1] });
 
     harness.step(append('b', 2, [1, 1], [1], 4));
@@ -273,7 +273,7 @@ describe('5.3 log replication', () => {
     expect(harness.core.commit).toBe(2);
   });
 
-  it('acknowledges only up to the last entry that the append verified', () => {
+  it("does not let a follower acknowledge past the last entry of the leader's append", () => {
     const harness = new Harness({ log: [1, 1, 1, 1] });
 
     const sent = harness.step(append('b', 2, [1, 1], [1]));
@@ -315,7 +315,7 @@ describe('5.3 log replication', () => {
     [[1, 1, 2, 2], [0, 0], [3], [3]],
     [[1, 1], [2, 1], [], [1, 1]],
   ] as const)(
-    'updates log %j, given previous entry %j and terms %j, to %j',
+    'given log %j, an append after %j with terms %j produces %j',
     (log, prev, terms, expectedLog) => {
       const harness = new Harness({ log, term: 3 });
 
@@ -335,7 +335,7 @@ describe('5.3 log replication', () => {
     [[1, 1, 2, 2, 2], [5, 1], 2, 1],
     [[], [4, 2], 0, 0],
   ] as const)(
-    'rejects an append to log %j after %j, hinting at index %i of term %i',
+    'given log %j, rejects an append after %j and hints at index %i, term %i',
     (log, prev, hintIndex, hintTerm) => {
       const harness = new Harness({ log, term: 3 });
 
@@ -347,7 +347,7 @@ describe('5.3 log replication', () => {
     },
   );
 
-  it('skips a whole term on each rejection', () => {
+  it('backtracks past a whole conflicting term when a follower rejects an append', () => {
     const harness = new Harness({ log: [1, 1, 1, 4, 4, 4, 4] });
     harness.becomeLeader('b');
     const hint = { hintIndex: 6, hintTerm: 2 };

@@ -6,16 +6,23 @@ import { Progress } from '../src/progress.js';
 const limits = { messages: 3, bytes: 100 };
 
 type Step =
-  | { readonly kind: 'send' | 'accept' | 'refuse' | 'snapshot'; readonly value: number }
-  | { readonly kind: 'heard' | 'unreachable' | 'arrived' | 'failed' };
+  | { readonly kind: 'send' | 'accept' | 'reject' | 'snapshot'; readonly value: number }
+  | { readonly kind: 'heartbeatReply' | 'unreachable' | 'snapshotDelivered' | 'snapshotFailed' };
 
 const stepsArbitrary = fc.array(
   fc.oneof(
     fc.record({
-      kind: fc.constantFrom('send' as const, 'accept' as const, 'refuse' as const, 'snapshot'),
+      kind: fc.constantFrom('send' as const, 'accept' as const, 'reject' as const, 'snapshot'),
       value: fc.integer({ min: 0, max: 60 }),
     }),
-    fc.record({ kind: fc.constantFrom('heard' as const, 'unreachable', 'arrived', 'failed') }),
+    fc.record({
+      kind: fc.constantFrom(
+        'heartbeatReply' as const,
+        'unreachable',
+        'snapshotDelivered',
+        'snapshotFailed',
+      ),
+    }),
   ),
   { maxLength: 80 },
 ) as fc.Arbitrary<readonly Step[]>;
@@ -29,22 +36,22 @@ function applyStep(progress: Progress, step: Step): void {
     case 'accept':
       progress.onAccepted(step.value);
       break;
-    case 'refuse':
+    case 'reject':
       progress.onRejected(step.value, step.value - 3);
       break;
     case 'snapshot':
       progress.onSnapshotSent(progress.match + step.value);
       break;
-    case 'heard':
+    case 'heartbeatReply':
       progress.onHeartbeatReply();
       break;
     case 'unreachable':
       progress.onUnreachable();
       break;
-    case 'arrived':
+    case 'snapshotDelivered':
       progress.onSnapshotFinished(true);
       break;
-    case 'failed':
+    case 'snapshotFailed':
       progress.onSnapshotFinished(false);
       break;
     default:
@@ -53,7 +60,7 @@ function applyStep(progress: Progress, step: Step): void {
 }
 
 describe('Progress', () => {
-  it('never lowers match, keeps next above match, and respects the in-flight limit', () => {
+  it('keeps its index and in-flight invariants under random events', () => {
     fc.assert(
       fc.property(stepsArbitrary, (stepList) => {
         const progress = new Progress(10, limits);

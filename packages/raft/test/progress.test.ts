@@ -192,7 +192,7 @@ describe('in-flight bytes', () => {
   it.each([
     [49, false],
     [50, true],
-  ])('counts only unacknowledged bytes when %i more are sent', (bytes, paused) => {
+  ])('excludes acknowledged bytes from the limit (sending %i more bytes)', (bytes, paused) => {
     const progress = new Progress(1, limits);
     progress.onAccepted(0);
     progress.onEntriesSent(1, 50);

@@ -34,7 +34,7 @@ describe('ReadIndex', () => {
     expect(harness.takeReady().reads).toEqual([{ id: 7, index: 5 }]);
   });
 
-  it('confirms outstanding and waiting reads once when the last other voter is removed', () => {
+  it('confirms every pending read exactly once when the last other voter is removed', () => {
     const harness = createStableLeader({ voters: ['a', 'b'] });
     harness.proposeMembership('remove', 'b');
     harness.propose();
@@ -71,7 +71,7 @@ describe('ReadIndex', () => {
     expect([harness.failedReads, harness.reads]).toEqual([[{ id: 1 }], []]);
   });
 
-  it("does not wait for an earlier leader's membership change that is committed but not applied", () => {
+  it("starts a read round while an earlier leader's membership change is still unapplied", () => {
     const harness = new Harness({ term: 1 });
     const [entry] = append('b', 1, [0, 0], [1]).entries;
     const entries = [

@@ -42,7 +42,7 @@ describe('a new connection to a peer', () => {
     },
   );
 
-  it('makes a stalled pre-candidate wait for its rank delay, then request all pre-votes again', () => {
+  it('starts a fast election on a member whose pre-vote has stalled', () => {
     const harness = new Harness({
       config: { preVote: true, quickJitterMs: 0 },
       voters: ['0', 'a', 'b'],

@@ -59,7 +59,7 @@ it('restarts the CheckQuorum timer when a candidate becomes leader', () => {
   expect([before, harness.core.role]).toEqual(['leader', 'follower']);
 });
 
-it('schedules the delayed commit index again after being reelected', () => {
+it('still sends the delayed commit index after being reelected', () => {
   const harness = createStableLeader({ log: [1, 1, 1], config: { commitDelayMs: 2 } });
   // Another member becomes leader before the requested wake-up fires.
   harness.step(withMembershipChange(append('b', 3, [4, 2], [3])));
@@ -83,7 +83,7 @@ it('finds the pending membership change in its log when it becomes leader', () =
   expect(harness.core.status()).toMatchObject({ role: 'leader', lastIndex: 4, pendingChange: 2 });
 });
 
-it('sends a removed member the commit index, even if that member has later entries', () => {
+it('does not tell a removed member that its uncommitted entries are committed', () => {
   const harness = createStableLeader();
   harness.proposeMembership('remove', 'c');
   harness.propose();

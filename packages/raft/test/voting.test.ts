@@ -203,7 +203,7 @@ describe('fast election', () => {
     expect([harness.core.role, harness.core.term]).toEqual(['candidate', 3]);
   });
 
-  it('does not restart while real votes are outstanding', () => {
+  it('does not start a new attempt while a candidate is waiting for votes', () => {
     const { harness, wake } = createFollowerOfLostLeader();
 
     wake();
@@ -223,7 +223,7 @@ describe('fast election', () => {
     expect(harness.core.role).toBe('leader');
   });
 
-  it('ends when a leader appears, so that a later candidate grants pre-votes as usual', () => {
+  it('ends when another member becomes leader', () => {
     const { harness } = createFollowerOfLostLeader();
     harness.step(heartbeat('c', 2));
     harness.campaign();

@@ -101,7 +101,7 @@ describe.runIf(hasOpenssl)('discovery over https', () => {
 });
 
 describe('discovery through a proxy', () => {
-  it('sends credentials with http requests, also if the proxy setting has no scheme', async () => {
+  it('sends the proxy credentials when the proxy setting has no scheme', async () => {
     const requests: string[] = [];
     await using proxy = await listen(createFakeProxy(() => 0, requests));
 

@@ -83,7 +83,7 @@ describe('snapshots', () => {
     expect(restoreStore(chunks).hash()).toBe(store.hash());
   });
 
-  it('skips nodes created after the start, with bounded work per chunk', () => {
+  it('limits the work per chunk while skipping nodes created after the snapshot started', () => {
     const store = new Store();
     store.apply(set('/n/first'));
     const snapshot = store.beginSnapshot();
@@ -140,7 +140,7 @@ describe('snapshots', () => {
     expect(copy.hash()).toBe(store.hash());
   });
 
-  it('continues with the old content if the store is restored meanwhile', () => {
+  it('keeps writing the old content if the store is restored during the snapshot', () => {
     const store = createSampleStore();
     const hash = store.hash();
     const snapshot = store.beginSnapshot();
@@ -276,7 +276,7 @@ describe('a damaged snapshot', () => {
     expectRejected([validBytes.subarray(0, 9), encodeFrame(payload)], reason);
   });
 
-  it('is accepted once the same hand-built records are valid', () => {
+  it('control case: a snapshot built from valid hand-built records is accepted', () => {
     const payload = [...headRecord, ...moveDown('1'), ...fileRecord('a'), ...endRecord(1)];
     const store = restoreStore([validBytes.subarray(0, 9), encodeFrame(payload)]);
 

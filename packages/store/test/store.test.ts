@@ -50,7 +50,7 @@ describe('Store.stats', () => {
     });
   });
 
-  it('survives a snapshot, except for the watcher count', () => {
+  it('is preserved by a snapshot, except for the watcher count', () => {
     const store = new Store();
     store.apply(set('/a'));
     store.get('/a', flatOptions);

@@ -60,7 +60,7 @@ describe.skipIf(!hasBrowser)('validator page', () => {
     await page.dispatchEvent('body', 'drop', { dataTransfer });
   }
 
-  it('reports findings while typing, and selects the location of a clicked finding', async () => {
+  it('shows findings while typing, and jumps to a finding when it is clicked', async () => {
     await editor().pressSequentially('#cloud-config\ncoreos:\nunitz: []');
     await finding('unrecognized key "unitz"').click();
     await page.keyboard.type('units');
@@ -79,7 +79,7 @@ describe.skipIf(!hasBrowser)('validator page', () => {
     expect(await page.evaluate(() => getSelection()?.toString())).toBe('here');
   });
 
-  it('loads dropped files with undo, and rejects those that are not valid UTF-8 or UTF-16', async () => {
+  it('loads a dropped text file, and rejects one that is not UTF-8 or UTF-16', async () => {
     await editor().fill('#cloud-config\nhostname: mine');
     await dropFile('n1.yaml', '#cloud-config\r\nhostnme: n1\r\n');
     await finding('unrecognized key "hostnme"').waitFor();
@@ -124,7 +124,7 @@ describe.skipIf(!hasBrowser)('validator page', () => {
     expect(await page.getByRole('region', { name: 'Findings' }).isVisible()).toBe(false);
   });
 
-  it('can be used with the keyboard alone, from loading an example to copying the report', async () => {
+  it('can be used with the keyboard alone', async () => {
     const tabTo = async (text: string): Promise<void> => {
       for (let presses = 0; presses < 20; presses += 1) {
         await page.keyboard.press('Tab');

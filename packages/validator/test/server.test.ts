@@ -23,7 +23,7 @@ describe('PUT /validate', () => {
   const validate = (body: string | Buffer, headers = {}) =>
     rawFetch(`${server.url}validate`, { method: 'PUT', body, headers });
 
-  it('responds like the CoreOS validator', async () => {
+  it("responds in the JSON format of CoreOS's original validator", async () => {
     const { status, headers, body } = await validate(invalidConfig);
 
     expect(status).toBe(200);
@@ -34,7 +34,7 @@ describe('PUT /validate', () => {
     );
   });
 
-  it('returns a null result for input without findings, regardless of its content type', async () => {
+  it('returns a null result for valid input, regardless of its content type', async () => {
     const headers = { 'content-type': 'application/x-www-form-urlencoded' };
     const text = '#cloud-config\r\nhostname: n1\r\n';
 
@@ -89,7 +89,7 @@ describe('Host and Origin checks', () => {
     expect(body).not.toContain('findings');
   });
 
-  it('serves the page with a Content-Security-Policy that blocks external resources and injected scripts', async () => {
+  it('serves the page with a strict Content-Security-Policy', async () => {
     const { headers, body } = await rawFetch(server.url);
 
     const policy = String(headers['content-security-policy']);

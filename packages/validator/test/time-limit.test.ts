@@ -10,7 +10,7 @@ it('stops an infinite loop', () => {
   expect(runWithTimeout(20, infiniteLoop)).toBeUndefined();
 });
 
-it('passes on the result or the error of work that finishes in time', () => {
+it('returns the result, or rethrows the error, if the work finishes in time', () => {
   const result = {};
 
   expect(runWithTimeout(10_000, () => result)).toBe(result);

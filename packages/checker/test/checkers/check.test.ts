@@ -30,7 +30,7 @@ function check(operations: readonly Operation[], options = {}): ReturnType<typeo
 }
 
 describe('checkHistory', () => {
-  it('explains a stale read with the write that it missed', () => {
+  it('explains a stale read by naming the write that it missed', () => {
     const verdict = check([
       operation([0, 1], set('a'), ok('a', 5)),
       operation([2, 3], set('b'), ok('b', 9)),
@@ -47,7 +47,7 @@ describe('checkHistory', () => {
     expect(verdict).toHaveProperty('operations.length', 2);
   });
 
-  it("lets a v3 put keep a key's createdIndex until the key is deleted", () => {
+  it('requires a v3 put to keep the createdIndex of an existing key', () => {
     const put = (value: string): Action => ({ kind: 'set', value, isPut: true });
     const okVersion = (value: string, modifiedIndex: number, createdIndex: number): Outcome => {
       return { kind: 'ok', node: { value, modifiedIndex, createdIndex }, previous: undefined };
@@ -73,7 +73,7 @@ describe('checkHistory', () => {
     ).toEqual(expect.objectContaining({ reason: expect.stringContaining('as "put"') as string }));
   });
 
-  it('does not explain a response with a write that was invoked later', () => {
+  it('rejects a stale read even if a later write sets the same value again', () => {
     const okWithoutIndex = (value: string): Outcome => ok(value, 0);
     const verdict = check([
       operation([0, 1], set('a'), okWithoutIndex('a')),
@@ -88,7 +88,7 @@ describe('checkHistory', () => {
     expect(verdict).toHaveProperty('operations.length', 3);
   });
 
-  it('treats operations with touching intervals as concurrent', () => {
+  it('treats operations as concurrent if one starts exactly when the other returns', () => {
     const operations = [
       operation([0, 1], set('a'), ok('a', 5)),
       operation([1, 2], set('b'), ok('b', 4)),
@@ -118,7 +118,7 @@ describe('checkHistory', () => {
     });
   });
 
-  it("resolves writes with an unknown outcome from the members' logs", () => {
+  it("looks up writes with an unknown outcome in the members' logs", () => {
     const operations = [operation([0], set('b'), unknown), operation([9, 10], get, ok('b', 7))];
 
     const neverCommitted = check(operations, { committed: () => 'never' });
@@ -129,7 +129,7 @@ describe('checkHistory', () => {
     expect(check(operations, { committed: () => 8 })).toMatchObject({ kind: 'violation' });
   });
 
-  it('allows a stale non-quorum read, unless the member already returned a newer index to that client', () => {
+  it('allows a non-quorum read to be stale, but not to go back in time', () => {
     const writes = [
       operation([0, 1], set('a'), ok('a', 5)),
       operation([2, 3], set('b'), ok('b', 9)),
@@ -150,7 +150,7 @@ describe('checkHistory', () => {
     });
   });
 
-  it('rejects a non-quorum read that misses a key its member had, unless the key may have been deleted', () => {
+  it('rejects a non-quorum read that misses a key that its member must have had', () => {
     const write = operation([0, 1], set('a'), ok('a', 5));
     const absentRead = (index?: number): Operation => {
       const indexField = index === undefined ? {} : { index };
@@ -184,7 +184,7 @@ describe('checkHistory', () => {
     });
   });
 
-  it('checks the order of indexes across keys', () => {
+  it('rejects a later write that gets a lower index on another key', () => {
     const otherKeyWrite = { ...operation([5, 6], set('x'), ok('x', 8), 1), key: '/b' };
 
     expect(check([operation([0, 1], set('a'), ok('a', 9)), otherKeyWrite])).toMatchObject({
@@ -196,7 +196,7 @@ describe('checkHistory', () => {
     });
   });
 
-  it('takes the initial keys into account', () => {
+  it('accepts a read of a key that existed before the history started', () => {
     const initial = new Map([['/a', { value: 'old', modifiedIndex: 3, createdIndex: 2 }]]);
     const node = { value: 'old', modifiedIndex: 3, createdIndex: 2 };
     const read = operation([0, 1], get, { kind: 'ok', node, previous: undefined });
@@ -205,7 +205,7 @@ describe('checkHistory', () => {
     expect(check([read])).toMatchObject({ kind: 'violation' });
   });
 
-  it('returns an unknown verdict when it reaches stepsMax', () => {
+  it('returns an unknown verdict when the search reaches its step limit', () => {
     const operations = [
       operation([0, 1], set('a'), ok('a', 5)),
       operation([2, 3], get, ok('a', 5)),

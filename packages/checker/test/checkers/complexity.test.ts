@@ -84,10 +84,10 @@ function runWatchCheck(size: number, countReads: CountReads): void {
 }
 
 it.each([
-  ['write gaps among faults', runWriteGaps],
-  ['non-quorum reads among writes', runNonQuorumReads],
-  ['leases among faults', runLockCheck],
-  ['watch events among compactions', runWatchCheck],
+  ['write gaps with many faults', runWriteGaps],
+  ['non-quorum reads with many writes', runNonQuorumReads],
+  ['leases with many faults', runLockCheck],
+  ['watch events with many compactions', runWatchCheck],
 ])('checks %s in less than quadratic time', (_name, work) => {
   expect(measureReads(work, 1_000)).toBeLessThanOrEqual(20 * measureReads(work, 100));
 });

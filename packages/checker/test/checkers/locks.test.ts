@@ -34,7 +34,7 @@ describe('checkLocks', () => {
     expect(summarize([])).toBe('0 on 0');
   });
 
-  it('accepts a client that briefly believes that it still holds the lock', () => {
+  it('allows a former holder to learn late that its lease has expired', () => {
     const formerHolder = hold({ ...stoppedRenewing, heldFrom: 11, lastWrite: 19, goneAt: 30_000 });
 
     expect(summarize([formerHolder, nextHolder])).toBe('2 on 1');
@@ -65,7 +65,7 @@ describe('checkLocks', () => {
     expect(summarize(holds)).toBe(reason);
   });
 
-  it("restarts a lease's TTL after a fault or an election", () => {
+  it('gives a lease more time to expire after a fault or an election', () => {
     const overdueHold = hold({ ...stoppedRenewing, seenAt: 30_000 });
     const fault = { at: 2_000, until: 17_000, kind: 'fault', text: 'cut' } as const;
     const election = { at: 18_100, kind: 'election', text: 'n2 leads' } as const;

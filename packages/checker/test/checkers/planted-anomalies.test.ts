@@ -30,7 +30,7 @@ describe(`generated histories, starting at seed ${firstSeed}`, () => {
     }
   });
 
-  it('accepts valid histories without indexes if few clients share a key', () => {
+  it('accepts valid histories whose responses contain no indexes', () => {
     for (const seed of seeds) {
       const sparseShape = { ...shape, clients: 5, unknownRate: 0.005, compareByValue: true };
       const history = makeHistory(seededPrng(seed), sparseShape);

@@ -52,7 +52,7 @@ describe('checkWatch', () => {
     expect(checkWatch(watchers)).toMatchObject({ kind: 'violation', reason });
   });
 
-  it('allows several keys at one index only with the transactions option', () => {
+  it('allows changes to several keys at one index only with the transactions option', () => {
     const transactionChanges = [
       { index: 5, key: '/a/x', value: '1' },
       { index: 5, key: '/a/y', value: '1' },
@@ -79,7 +79,7 @@ describe('checkWatch', () => {
     expect(checkWatch([watcher(transactionChanges)])).toMatchObject({ kind: 'violation' });
   });
 
-  it('accepts a compaction error only if a read confirms it', () => {
+  it('accepts a compaction error only if the revision really is gone', () => {
     const compactedWatcher = (isKept: boolean): Watcher =>
       watcher([changes[0]!], { until: 9, cleared: [{ after: 5, next: 10, isKept }] });
 
@@ -90,7 +90,7 @@ describe('checkWatch', () => {
     });
   });
 
-  it('lets a watcher miss changes that the store had cleared', () => {
+  it('lets a watcher miss changes that were cleared from the event history', () => {
     const lastChange = { index: 2_000, key: '/a/x', value: '3' };
     const laggingWatcher = watcher([changes[0]!, lastChange], {
       cleared: [{ after: 5, next: 2_000 }],

@@ -9,7 +9,7 @@ import { checkHistory, jepsenRegister, readJepsen, writeJepsen } from '../../src
 
 const jepsenDir = process.env['CORRAL_JEPSEN'];
 
-it('reads and checks log lines, and round-trips them through EDN maps', () => {
+it('reads Jepsen log lines, and round-trips the history through EDN', () => {
   const log = [
     'INFO  jepsen.util - 0\t:invoke\t:write\t1',
     'INFO  jepsen.util - 0\t:ok\t:write\t1',

@@ -51,7 +51,7 @@ describe('lostWrites', () => {
 describe('writeGaps', () => {
   const killFault: Mark = { at: 1_500, kind: 'fault', text: 'kill n1' };
 
-  it('attributes the longest gap to its fault, and excludes idle time', () => {
+  it('excludes idle time from a gap, and names the fault that overlaps it', () => {
     const slowWrite = { ...write(1_400, 'b', 7), returnedAt: 2_900 };
     const operations = [write(0, 'a', 5), slowWrite, write(9_000, 'c', 8)];
 
@@ -61,7 +61,7 @@ describe('writeGaps', () => {
     expect(next?.milliseconds).toBe(1);
   });
 
-  it('ends the gap at the last attempt if no later write succeeds', () => {
+  it('ends a gap at the last failed write if no later write succeeds', () => {
     const failedWrite = { ...write(2_000, 'b', 7), outcome: { kind: 'not-taken' } as const };
 
     const gaps = writeGaps({ operations: [write(0, 'a', 5), failedWrite], marks: [] });

@@ -9,7 +9,7 @@ const marks = [{ at: 0, until: 1e6, kind: 'fault', text: 'cut <n1>' }] as const;
 const invalidHistory: History = { operations: withPhantomRead(validHistory.operations), marks };
 
 describe('renderHistory', () => {
-  it('draws the impossible operation with its neighbors and the faults', () => {
+  it('draws the impossible operation, the operations around it, and the faults', () => {
     const page = renderHistory(checkHistory(invalidHistory), invalidHistory);
 
     expect(page).toContain('Not linearizable: <code>k0</code>');
@@ -21,7 +21,7 @@ describe('renderHistory', () => {
     expect(page).toContain('&#34;ghost&#34; (index 9999)');
   });
 
-  it('draws a timeline with a lane per member, unanswered requests, and marks that do not overlap', () => {
+  it('draws a timeline with one lane per member and non-overlapping event labels', () => {
     const [first, ...others] = validHistory.operations.map((operation, i) => {
       return { ...operation, node: i % 2 === 0 ? 'n1' : 'n2' };
     });
@@ -54,7 +54,7 @@ describe('renderHistory', () => {
     expect(page).not.toMatch(/NaN|undefined|Infinity/);
   });
 
-  it('explains linearizable and undecided verdicts', () => {
+  it('renders a summary for linearizable and undecided verdicts', () => {
     const undecided = checkHistory(validHistory, { stepsMax: 0 });
 
     expect(renderHistory(checkHistory(validHistory), validHistory)).toContain('All 300 operations');

@@ -18,7 +18,7 @@ function findEntry(root: string, path: string, name: string): string | undefined
 }
 
 describe('creating a user', () => {
-  it('adds the user to passwd, shadow and group, with a user group and a home directory', async () => {
+  it('adds the user to passwd, shadow and group, and creates a home directory', async () => {
     using dir = temporaryDir();
 
     const lines = await apply(
@@ -90,7 +90,7 @@ describe('updating an existing user', () => {
 });
 
 describe('SSH keys', () => {
-  it('replaces the named key set, and writes all key sets to authorized_keys', async () => {
+  it('replaces only the named key set, and keeps other sets in authorized_keys', async () => {
     using dir = temporaryDir();
     const keysPath = 'home/core/.ssh/authorized_keys';
     writeFileIn(dir.path, `${keysPath}.d/admin`, 'a1\n');

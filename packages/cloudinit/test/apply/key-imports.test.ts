@@ -13,7 +13,7 @@ const keyListJson = (...names: readonly string[]): string =>
   JSON.stringify(names.map((name, id) => ({ id, key: fakeKey(name) })));
 
 describe('SSH key imports', () => {
-  it('stores each import in its own key set, and continues after a failed import', async () => {
+  it('stores the keys from each source separately, and continues after a failure', async () => {
     using dir = temporaryDir();
     await using service = await startLocalService({
       '/users/ann/keys': keyListJson('ann1', 'ann2'),
@@ -98,7 +98,7 @@ describe('SSH key imports', () => {
     expect(service.requestedPaths).toEqual([]);
   });
 
-  it('reports a problem if no fetchKeys function is given', async () => {
+  it('reports an import as a problem if key fetching is not configured', async () => {
     using dir = temporaryDir();
     const steps = planBody('users: [{name: a, coreos-ssh-import-github: b}]\n');
 

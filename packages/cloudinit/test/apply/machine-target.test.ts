@@ -79,7 +79,7 @@ describe('hostname', () => {
 });
 
 describe('units', () => {
-  it('enables units without reloading, reloads once, then runs their commands in order', async () => {
+  it('enables the units, reloads systemd once, then runs their commands in order', async () => {
     const units =
       'coreos:\n  units:\n' +
       '    - {name: a.service, enable: true, content: "[Service]", command: start}\n' +
@@ -127,7 +127,7 @@ describe('units', () => {
     ['dependency', "A dependency job for a.service failed. See 'journalctl -xe' for details.\n"],
     ['canceled', 'Job for a.service canceled.\n'],
     ['timeout', 'Job for a.service timed out.\n'],
-  ])('continues after a job with the result %s', async (result, output) => {
+  ])('continues with the next unit after a systemd job ends as %s', async (result, output) => {
     const body =
       'coreos: {units: [{name: a.service, command: start}, {name: b.service, command: start}]}\n';
 
@@ -142,7 +142,7 @@ describe('units', () => {
   it.each([
     [5, 'Failed to start a.service: Unit a.service not found.\n'],
     [1, 'Failed to start a.service: Unit a.service is masked.\n'],
-  ])('aborts like the original if a job cannot be queued (exit code %d)', async (code, output) => {
+  ])('aborts if systemd cannot queue the start job (exit code %d)', async (code, output) => {
     const { error } = await apply(configStarting('a.service'), {
       'systemctl start': { code, output },
     });
@@ -160,7 +160,7 @@ describe('units', () => {
     expect(error).toBe(`systemd daemon-reload failed: ${output.trim()}`);
   });
 
-  it('only reports a problem if a unit cannot be enabled', async () => {
+  it('reports a problem but does not abort if a unit cannot be enabled', async () => {
     const output = 'Failed to enable unit: Unit file a.service does not exist.\n';
 
     const { report } = await apply('coreos: {units: [{name: a.service, enable: true}]}\n', {
@@ -177,7 +177,7 @@ describe('users', () => {
     '    no_create_home: true\n    primary_group: users\n    groups: [sudo, docker]\n' +
     '    no_user_group: true\n    system: true\n    no_log_init: true\n    shell: /bin/sh\n';
 
-  it('runs useradd with the same arguments in the same order as the original', async () => {
+  it('runs useradd with the same arguments as the original coreos-cloudinit', async () => {
     const { commands } = await apply(userWithAllFields, { 'id -u': { code: 1, output: '' } });
 
     expect(commands).toEqual([

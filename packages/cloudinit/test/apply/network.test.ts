@@ -66,7 +66,7 @@ it('takes existing interfaces down and loads modules before writing the units', 
   expect(problems).toEqual(['interface vlan7: "gateway none" is not supported and is ignored']);
 });
 
-it('continues if an interface cannot be taken down, and skips modules that are already loaded', async () => {
+it('skips loaded modules, and continues if an interface cannot be taken down', async () => {
   using dir = temporaryDir();
   const existingSysDirs = ['class/net/eth0', 'module/8021q', 'module/bonding'];
   const { target, commands } = createMachine(dir.path, existingSysDirs, (line) =>
@@ -94,7 +94,7 @@ it('fails if a kernel module cannot be loaded', async () => {
   );
 });
 
-it('writes the units under -root, and logs the commands to run on the machine', async () => {
+it('with -root, writes the units and only logs the ip and modprobe commands', async () => {
   using dir = temporaryDir();
 
   const { lines } = await apply(rootTarget({ root: dir.path }));

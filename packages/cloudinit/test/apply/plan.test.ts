@@ -16,7 +16,7 @@ function summarize(steps: readonly Step[]): string[] {
   });
 }
 
-describe('items that can fail', () => {
+describe('planning items that can fail', () => {
   it('reports each invalid item to onFailure, and plans the others', () => {
     const { config } = parseBody(
       'manage_etc_hosts: true\nwrite_files:\n' +
@@ -49,7 +49,7 @@ describe('items that can fail', () => {
     ]);
   });
 
-  it('imports SSH keys last, so that they delay nothing else', () => {
+  it('plans SSH key imports last, so that a slow server delays no other step', () => {
     const steps = planBody(
       'hostname: h\nusers:\n  - name: a\n    coreos-ssh-import-github: b\n' +
         'coreos: {units: [{name: a.service, command: start}]}\n',
@@ -66,7 +66,7 @@ describe('items that can fail', () => {
 });
 
 describe('planCloudConfig', () => {
-  it('installs all units, reloads once, restarts the network, then runs commands in order', () => {
+  it('installs all units and reloads systemd before running any unit command', () => {
     const steps = planBody(
       'coreos:\n  units:\n' +
         '    - {name: b.service, content: x, command: start, drop-ins: [{name: 1.conf, content: y}]}\n' +
@@ -90,7 +90,7 @@ describe('planCloudConfig', () => {
     ]);
   });
 
-  it('skips drop-ins without a name or content, and does not reload', () => {
+  it('plans no steps for a drop-in that lacks a name or content', () => {
     const steps = planBody(
       'coreos:\n  units:\n    - {name: a.service, drop-ins: [{name: x}, {content: y}]}\n',
     );
@@ -98,7 +98,7 @@ describe('planCloudConfig', () => {
     expect(summarize(steps)).toEqual([]);
   });
 
-  it("masks locksmithd if the reboot strategy is off, and stops it after the user's commands", () => {
+  it('masks and stops locksmithd if the reboot strategy is off', () => {
     const steps = planBody(
       'coreos:\n  update: {reboot-strategy: off, group: beta}\n  units: [{name: x.service, command: start}]\n',
     );
@@ -112,7 +112,7 @@ describe('planCloudConfig', () => {
     ]);
   });
 
-  it('parses permissions as octal with or without a leading zero, and keeps the low nine bits', () => {
+  it('parses permissions as octal, and drops special bits such as setuid', () => {
     const steps = planBody(
       'write_files:\n  - {path: /a, permissions: 744}\n  - {path: b/../c, permissions: "04755"}\n  - {path: /d}\n',
     );
@@ -128,7 +128,7 @@ describe('planCloudConfig', () => {
     expect(steps.some(({ kind }) => kind === 'environment')).toBe(false);
   });
 
-  it('writes the flannel options without a final newline, and oem-release with all five lines', () => {
+  it('writes the flannel options file and oem-release in their exact formats', () => {
     const steps = planBody(
       'coreos:\n  flannel: {etcd-prefix: /x, interface: eth0}\n  oem: {id: a, name: \'b "c"\'}\n',
     );

@@ -14,7 +14,7 @@ function apply(root: string, body: string, addresses = {}): Promise<ApplyReport>
 }
 
 describe('confinement to the root directory', () => {
-  it('rejects the real root of this machine, also through a symlink', () => {
+  it("refuses to use this machine's real root, even through a symlink", () => {
     using dir = temporaryDir();
     const link = join(dir.path, 'link');
     symlinkSync('/', link);
@@ -49,7 +49,7 @@ describe('confinement to the root directory', () => {
     expect(readFileIn(dir.path, 'a')).toBe('new');
   });
 
-  it('resolves the symlink of a masked unit inside the root', async () => {
+  it("resolves a masked unit's link to /dev/null inside the root", async () => {
     using dir = temporaryDir();
     await apply(dir.path, 'coreos: {units: [{name: a.service, mask: true}]}\n');
 
@@ -109,7 +109,7 @@ describe('confinement to the root directory', () => {
     });
   });
 
-  it('follows symlinks within the root, as in a merged /usr', async () => {
+  it('follows symlinks that stay within the root, such as /lib to usr/lib', async () => {
     using dir = temporaryDir();
     mkdirSync(join(dir.path, 'usr/lib'), { recursive: true });
     symlinkSync('usr/lib', join(dir.path, 'lib'));
@@ -148,7 +148,7 @@ describe('write_files', () => {
     ]);
   });
 
-  it('fails without leaving files behind if a parent is a file or the target is a directory', async () => {
+  it('leaves no files behind when a path cannot be written as a file', async () => {
     using dir = temporaryDir();
     writeFileIn(dir.path, 'file', 'x');
     writeFileIn(dir.path, 'folder/x', 'x');
@@ -175,7 +175,7 @@ describe('write_files', () => {
 });
 
 describe('masking units', () => {
-  it('replaces the unit file with a mask, and unmasks only runtime units', async () => {
+  it("replaces a masked unit's file with a link, and unmasks only runtime units", async () => {
     using dir = temporaryDir();
     writeFileIn(dir.path, 'etc/systemd/system/a.service', '[Unit]\n');
     writeFileIn(dir.path, 'run/systemd/system/b.service', '');
@@ -197,7 +197,7 @@ describe('masking units', () => {
 });
 
 describe('generated files', () => {
-  it('replaces the first line with each prefix in update.conf, and appends the other values', async () => {
+  it('updates matching lines in update.conf, and appends new settings', async () => {
     using dir = temporaryDir();
     writeFileIn(
       dir.path,
@@ -215,7 +215,7 @@ describe('generated files', () => {
     );
   });
 
-  it('creates update.conf from scratch and reports a problem if the root has none', async () => {
+  it('creates update.conf and reports a problem if none exists', async () => {
     using dir = temporaryDir();
 
     const { problems } = await apply(dir.path, 'coreos: {update: {reboot-strategy: off}}\n');
@@ -237,7 +237,7 @@ describe('generated files', () => {
     expect(readFileIn(dir.path, 'etc/environment')).toBe('COREOS_PUBLIC_IPV4=1.2.3.4\n');
   });
 
-  it('keeps the other lines of /etc/environment, and does not rewrite it if nothing changes', async () => {
+  it('updates only the addresses in /etc/environment, and only if they changed', async () => {
     using dir = temporaryDir();
     writeFileIn(dir.path, 'etc/environment', '# a\r\nCOREOS_PRIVATE_IPV4=old\r\nX=1');
     const addresses = { privateIpv4: '10.0.0.1', publicIpv4: '1.2.3.4' };

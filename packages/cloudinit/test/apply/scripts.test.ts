@@ -9,7 +9,7 @@ const script = '#!/bin/sh\r\necho $private_ipv4 >/run/address\r\n';
 const environment = { COREOS_PRIVATE_IPV4: '10.0.0.1' };
 
 describe('scripts on a machine', () => {
-  it('stores the script, starts it as a unit, and records the unit name in the workspace', async () => {
+  it('stores the script and starts it as a transient unit', async () => {
     using dir = temporaryDir();
     const file = writeFileIn(dir.path, 'user-data', script);
     mkdirSync(join(dir.path, 'usr/share/coreos'), { recursive: true });
@@ -29,7 +29,7 @@ describe('scripts on a machine', () => {
     expect(readFileIn(dir.path, path)).toBe('#!/bin/sh\necho 10.0.0.1 >/run/address\n');
   });
 
-  it('exits with 1 if systemd cannot start the script, but still records the unit name', async () => {
+  it('exits with 1 if systemd cannot start the script', async () => {
     using dir = temporaryDir();
     const file = writeFileIn(dir.path, 'user-data', script);
     mkdirSync(join(dir.path, 'usr/share/coreos'), { recursive: true });

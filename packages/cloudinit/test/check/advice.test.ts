@@ -85,7 +85,7 @@ describe('valid configs', () => {
   });
 });
 
-describe('items that the plan skips', () => {
+describe('config items that cannot be applied', () => {
   it.each([
     'write_files: [{path: /a/, content: a}]',
     'write_files: [{content: a}]',

@@ -24,7 +24,7 @@ it('conforms to the SARIF 2.1.0 schema', () => {
   expect(ajv.errorsText()).toBe('No errors');
 });
 
-it('has a rule with help, a message and a region for each result', () => {
+it('gives each result a message, a source region and a rule with help text', () => {
   const [{ tool, results }] = sarifReport(files, '1.2.3').runs;
 
   expect(results.length).toBeGreaterThan(80);

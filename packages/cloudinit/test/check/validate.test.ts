@@ -46,10 +46,13 @@ describe('syntax errors', () => {
       '2:2',
       'line 1: error: invalid map key: map[interface {}]interface {}{"x":interface {}(nil)}',
     ],
-  ])("reports the exact position and the original's line for %j", (body, position, line) => {
-    expect(referenceFindings(body)).toEqual([line]);
-    expect(exactFindings(body)[0]).toMatch(new RegExp(`^${position} `));
-  });
+  ])(
+    "reports both the exact position and coreos-cloudinit's message for %j",
+    (body, position, line) => {
+      expect(referenceFindings(body)).toEqual([line]);
+      expect(exactFindings(body)[0]).toMatch(new RegExp(`^${position} `));
+    },
+  );
 });
 
 describe('findings about keys', () => {
@@ -107,7 +110,7 @@ describe('findings about keys', () => {
     expect(referenceFindings(body)).toEqual([line]);
   });
 
-  it('reports an unknown encoding twice, as the original does', () => {
+  it('reports two errors for an unknown encoding, like the original coreos-cloudinit', () => {
     const body = 'write_files:\n  - path: /a\n    content: x\n    encoding: rot13\n';
 
     expect(referenceFindings(body)).toEqual([
@@ -116,7 +119,7 @@ describe('findings about keys', () => {
     ]);
   });
 
-  it('reports the exact position even where the original reports line 0', () => {
+  it('reports the exact position even where the original coreos-cloudinit reports line 0', () => {
     const body =
       'coreos: {update: {reboot-strategy: bad}}\nusers:\n  - name: a\n    groups: [x]\n' +
       '  -   shel: /bin/sh\n"hostnam": x\n';

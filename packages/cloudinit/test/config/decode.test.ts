@@ -75,7 +75,7 @@ describe('typed decoding', () => {
     ['|\n      x\n      ', 'x\n'],
     ['|-\n      x\n', 'x'],
   ])(
-    'handles the final newline of the block scalar %j at the end of the file like libyaml',
+    "matches libyaml's final newline when the file ends with the block scalar %j",
     (content, text) => {
       const { config } = parseBody(`write_files:\n  - path: /a\n    content: ${content}`);
 
@@ -102,7 +102,7 @@ describe('typed decoding', () => {
     expect(config.units).toMatchObject([{ name: 'a-b.service', dropIns: [{ name: 'c-d' }] }]);
   });
 
-  it('merges the maps and lists of a duplicate key, and keeps the last scalar', () => {
+  it('merges maps and lists under a duplicate key, but keeps only the last scalar', () => {
     const { config } = parseBody(
       'coreos:\n  etcd2: {name: a, debug: on}\n  units: [{name: a}]\n' +
         'hostname: a\ncoreos:\n  etcd2: {name: b}\n  units: [{name: b}]\nhostname: b\n',
@@ -116,7 +116,7 @@ describe('typed decoding', () => {
     ]);
   });
 
-  it('resolves aliases and merge keys, and lets explicit keys override merged ones', () => {
+  it('resolves YAML aliases and << merge keys', () => {
     const { config } = parseBody(
       'write_files:\n  - &x {path: /a, owner: root}\n  - {<<: *x, path: /b}\n  - *x\n',
     );
@@ -128,7 +128,7 @@ describe('typed decoding', () => {
     ]);
   });
 
-  it('returns options in table order, without zero values', () => {
+  it('returns options in a fixed order, and omits those set to 0, false or ""', () => {
     const { config } = parseBody(
       'coreos:\n  etcd2:\n    wal-dir: w\n    name: n\n    election-timeout: 0x10\n' +
         '    max-wals: 0\n    debug: no\n    cors: ""\n    max-snapshots: 1.9\n',
@@ -142,7 +142,7 @@ describe('typed decoding', () => {
     ]);
   });
 
-  it('uses the irregular variable names of the original', () => {
+  it('maps keys to irregular variable names, such as interface to FLANNELD_IFACE', () => {
     const { config } = parseBody(
       'coreos:\n  etcd: {snapshot-count: 1}\n  flannel: {interface: eth0, ip-masq: yes}\n' +
         '  locksmith: {window-start: "10:00"}\n  fleet: {engine-reconcile-interval: 2}\n',

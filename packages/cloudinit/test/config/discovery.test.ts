@@ -84,7 +84,7 @@ describe('other discovery settings', () => {
     expect(parseBody(body).config.discovery).toEqual(discovery);
   });
 
-  it('warns that etcd2 cannot find its cluster', () => {
+  it('warns if neither discovery nor initial-cluster is set', () => {
     expect(parseBody(`coreos:\n  etcd2:\n    name: a\n${startEtcd2Unit}`).advice).toMatchObject([
       {
         line: 3,

@@ -30,7 +30,7 @@ describe('etcd2FromEtcd', () => {
     });
   });
 
-  it('uses the port of addr if bind-addr has none, and https if there is a certificate', () => {
+  it('fills in missing ports, and uses https if a certificate is set', () => {
     expect(
       translate({
         ETCD_ADDR: '10.0.0.1:5001',
@@ -47,7 +47,7 @@ describe('etcd2FromEtcd', () => {
     });
   });
 
-  it('renames settings, drops obsolete ones, and lets etcd2 options take precedence', () => {
+  it('renames or drops old settings, and prefers explicit etcd2 options', () => {
     expect(
       translate({
         ETCD_ADDR: 'a:1',

@@ -39,7 +39,7 @@ it('produces hunks that transform any text into any other', () => {
   );
 });
 
-it('produces valid hunks for texts that are too long for the LCS table', () => {
+it('produces valid hunks for texts that are too long for a minimal diff', () => {
   const before = Array.from({ length: 3000 }, (_, i) => `a${i}`);
   const after = ['first', ...before.map((line, i) => (i % 2 === 0 ? line : `b${i}`))];
 

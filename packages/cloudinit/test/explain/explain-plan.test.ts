@@ -111,7 +111,7 @@ coreos:
   });
 });
 
-it('escapes control characters in descriptions, and keeps file content out of the steps', () => {
+it('escapes control characters, and never includes file content in a step', () => {
   const { config } = parseBody(
     'hostname: "a\\e[31m\\nb"\nwrite_files: [{path: "/\\u202ea", content: secret}]\n',
   );

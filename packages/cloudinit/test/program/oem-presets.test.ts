@@ -23,7 +23,7 @@ it.each([
   expect(parseSources(`-oem=${name}`)).toEqual(sources);
 });
 
-it('lets a preset override the flags that it sets, and keeps the others', () => {
+it("lets a preset override the user's value for the same flag", () => {
   expect(parseSources('-oem=azure', '-from-waagent=/mine', '-from-file=/f')).toEqual([
     'from-file=/f',
     'from-waagent=/var/lib/waagent',

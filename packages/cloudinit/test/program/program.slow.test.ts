@@ -63,7 +63,7 @@ describe('-validate', () => {
     },
   );
 
-  it("prints findings in the original's format, and fails on any finding", async () => {
+  it('prints findings in the reference format, and exits with 1 even for a warning', async () => {
     const { code, stderr } = await runWithUserData(
       '#cloud-config\ncoreos:\n  write-files: []\n',
       (file) => ['-validate', '-ignore-failure', `-from-file=${file}`],
@@ -77,7 +77,7 @@ describe('-validate', () => {
     ]);
   });
 
-  it("adds the original's line 0 warning to a syntax error in the reference report only", async () => {
+  it('prints the extra "line 0" warning for a syntax error only with -report=reference', async () => {
     const text = '#cloud-config\nhostname: a: b\n';
 
     const reference = await runWithUserData(text, (file) => [
@@ -95,7 +95,7 @@ describe('-validate', () => {
     expect([reference.code, pretty.code]).toEqual([1, 1]);
   });
 
-  it('collapses more than 20 identical findings in the pretty report, and lists their lines', async () => {
+  it('collapses more than 20 identical findings into one in the pretty report', async () => {
     const prettyReport = async (count: number): Promise<string> => {
       const users = `${'  - name: a\n    shel: b\n'.repeat(count)}    sudo: c\n`;
       const text = `#cloud-config\nshel: a\nusers:\n${users}`;
@@ -177,7 +177,7 @@ describe('file encodings', () => {
     expect(result).toEqual(clean);
   });
 
-  it('rejects Latin-1 with the position of the invalid byte, and writes nothing', async () => {
+  it('rejects a Latin-1 file, and reports where the first invalid byte is', async () => {
     const bytes = Buffer.from(text, 'latin1');
 
     const validated = await runWithUserData(bytes, validateArgs);
@@ -258,7 +258,7 @@ describe('applying user-data', () => {
     expect(code).toBe(1);
   });
 
-  it('applies all valid items, logs the failures, and exits with 1', async () => {
+  it('still applies the valid items when others fail, and exits with 1', async () => {
     const { code, stderr, tree } = await runWithUserData(
       '#cloud-config\nusers:\n  - {name: b, groups: [nope], ssh-authorized-keys: [k]}\n' +
         '  - {name: c}\nwrite_files:\n  - {path: /f, content: "x\\n"}\n  - {path: /f/a}\n' +
@@ -289,7 +289,7 @@ describe('applying user-data', () => {
   });
 });
 
-it('produces the same output and exit codes in the built binary as in-process', async () => {
+it('behaves the same when run as the built executable and in-process', async () => {
   using dir = temporaryDir();
   const text = '#cloud-config\nhostname: a-$private_ipv4\nbogus: 1\n';
   const file = writeFileIn(dir.path, 'user-data', text);

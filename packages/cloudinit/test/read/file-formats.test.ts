@@ -142,7 +142,7 @@ describe('cloud-config file formats', () => {
     },
   );
 
-  it('keeps the positions in a file that is indented as a whole', () => {
+  it('reports correct positions when the whole file is indented', () => {
     const data = parseUserData('  #cloud-config\n  hostnam: a\n  users: []\n');
 
     expect(data).toMatchObject({
@@ -152,7 +152,7 @@ describe('cloud-config file formats', () => {
     });
   });
 
-  it('parses random text the same in every format that adds no lines', () => {
+  it('parses random text the same regardless of encoding and line endings', () => {
     fc.assert(
       fc.property(
         fc.array(fc.constantFrom('a: ', 'b', '\n', ' ', '- ', '"', '|', 'ü', '```', '#'), {

@@ -109,7 +109,7 @@ describe('YAML syntax errors', () => {
     expect(renderReference(finding!)).toBe(expectedReference);
   });
 
-  it("names an unrendered template in the message, and keeps the original's message in the reference report", () => {
+  it('reports {{token}} as an unfilled template, except in the reference report', () => {
     const text = '#cloud-config\ncoreos: {etcd2: {discovery: {{token}}}}\n';
     const [finding] = parseUserData(text).findings;
 

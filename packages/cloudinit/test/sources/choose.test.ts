@@ -21,7 +21,7 @@ function fakeSource(type: string, clock: ManualClock, availableAtMs: number, may
   return { ...source, checkTimes };
 }
 
-it('picks the first source that becomes available, regardless of its position in the list', async () => {
+it('picks the source that becomes available first, regardless of list order', async () => {
   const clock = new ManualClock();
   const logLines: string[] = [];
   const slowSource = fakeSource('late', clock, 10_000);

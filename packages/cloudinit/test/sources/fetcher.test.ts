@@ -121,7 +121,7 @@ describe('proxyFromEnvironment', () => {
     ['http://127.0.0.1/', undefined],
     ['http://localhost:1/', undefined],
     ['http://[::1]/', undefined],
-  ])('routes %s through the proxy %s', (url, proxy) => {
+  ])('for %s, selects the proxy %s', (url, proxy) => {
     expect(proxyFromEnvironment(environment)(new URL(url))).toBe(proxy);
   });
 

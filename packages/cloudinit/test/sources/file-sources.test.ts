@@ -34,7 +34,7 @@ describe('config drive', () => {
     expect([code, tree]).toEqual([0, '']);
   });
 
-  it('prefers the hostname in the user-data, and logs a warning', async () => {
+  it("prefers the user-data's hostname over the metadata's, and logs a warning", async () => {
     const { stderr, tree } = await applyOnMachine(
       { ...drive, 'openstack/latest/user_data': '#cloud-config\nhostname: own\n' },
       '-from-configdrive=@',
@@ -139,7 +139,7 @@ ${Object.entries(properties)
   const applyGuest = (properties: Readonly<Record<string, string>>) =>
     applyOnMachine({ 'ovf-env.xml': ovfXml(properties) }, '-from-vmware-ovf-env=@/ovf-env.xml');
 
-  it("provides user-data, the hostname, and addresses according to each interface's role", async () => {
+  it('provides the user-data, the hostname and the public and private addresses', async () => {
     const { code, tree } = await applyGuest(guestProperties);
 
     expect(code).toBe(0);

@@ -57,7 +57,7 @@ describe('EC2', () => {
     expect(requestedPaths.slice(0, 2)).toEqual([ec2Path(''), ec2Path('user-data')]);
   });
 
-  it('falls back to the environment for addresses if the service has no metadata', async () => {
+  it('takes addresses from environment variables if the service has no metadata', async () => {
     const { code, tree } = await applyFromService('-from-ec2-metadata', {
       [ec2Path('')]: '',
       [ec2Path('user-data')]: userData,

@@ -29,7 +29,7 @@ it.each([
     'put k',
     'grpc: received message larger than max (16000008 vs. 2097152)',
   ],
-])('rejects %s | etcdctl %s', (input, command, message) => {
+])('rejects oversized input: %s | etcdctl %s', (input, command, message) => {
   const { status, stderr } = spawnSync('sh', ['-c', `${input} | '${program}' ${command}`], {
     encoding: 'utf8',
     env: {

@@ -11,7 +11,7 @@ it("finds the store's executable next to etcdctl", () => {
   expect(resolveProgram('etcd2', binDir)).toEqual([join(binDir, 'etcd2')]);
 });
 
-it("uses the package's .mjs file when the command's name is taken by a directory", () => {
+it('runs etcd2.mjs with Node when "etcd2" is a directory', () => {
   const binDir = createTempDir();
   mkdirSync(join(binDir, 'etcd2'));
   writeFileSync(join(binDir, 'etcd2.mjs'), '');
@@ -22,7 +22,7 @@ it("uses the package's .mjs file when the command's name is taken by a directory
   expect(resolveProgram('etcd2', createTempDir(), binDir)).toEqual(command);
 });
 
-it('leaves the lookup to PATH for other programs, and when the store is not next to etcdctl', () => {
+it('falls back to PATH if etcd2 is not found, and for other programs', () => {
   const binDir = createTempDir();
   writeFileSync(join(binDir, 'sh'), '');
 

@@ -65,7 +65,7 @@ describe('improvements over the original etcdctl', () => {
     '-u root:no role list',
     'member add x http://127.0.0.1:1',
     '-u bob:pw member update 1 http://127.0.0.1:1',
-  ])('prints the reason in place of "unexpected status code 401": %s', async (line) => {
+  ])('prints the server\'s reason instead of "unexpected status code 401": %s', async (line) => {
     const result = await run(line);
 
     expect(result).toEqual({ stdout: '', stderr: 'Insufficient credentials\n', code: 1 });

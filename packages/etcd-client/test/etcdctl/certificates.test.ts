@@ -14,7 +14,7 @@ const serve = (certificateOptions: IssueOptions): ReturnType<typeof fakeTlsWithN
 describe.runIf(hasOpenssl)('certificate verification', () => {
   const getArgs = ['--no-sync', 'get', '/a'];
 
-  it('rejects a SHA-1 server certificate with advice if only its CA is in the CA file', async () => {
+  it('rejects a SHA-1 server certificate from a trusted CA, and explains why', async () => {
     const { url: endpoints, ca } = await serve({ digest: 'sha1' });
 
     const result = await runOurs(['--ca-file', ca, ...getArgs], { endpoints });
@@ -22,7 +22,7 @@ describe.runIf(hasOpenssl)('certificate verification', () => {
     expect(result.stderr).toContain('too weak. The certificate is signed with SHA-1 or MD5.');
   });
 
-  it('accepts a SHA-1 server certificate that is in the CA file along with its CA', async () => {
+  it('accepts a SHA-1 server certificate that was itself added to the CA file', async () => {
     const { url: endpoints, ca, cert } = await serve({ digest: 'sha1' });
     appendFileSync(ca, readFileSync(cert));
 
@@ -31,7 +31,7 @@ describe.runIf(hasOpenssl)('certificate verification', () => {
     expect(result).toEqual({ stdout: 'here\n', stderr: '', code: 0 });
   });
 
-  it('rejects a server certificate from an unknown CA with advice', async () => {
+  it("suggests --ca-file when the server's CA is unknown", async () => {
     const { url: endpoints } = await serve({});
 
     const result = await runOurs(getArgs, { endpoints });
@@ -40,7 +40,7 @@ describe.runIf(hasOpenssl)('certificate verification', () => {
     expect(result.stderr).toMatch(/certificate.*\. Pass its CA certificate with --ca-file/);
   });
 
-  it('rejects an expired server certificate and says so', async () => {
+  it('rejects an expired server certificate, and explains why', async () => {
     const { url: endpoints, ca } = await serve({ days: 0 });
 
     const result = await runOurs(['--ca-file', ca, ...getArgs], { endpoints });

@@ -25,7 +25,7 @@ describe('--discovery-srv', () => {
     [['--discovery-srv=herd.test', '--endpoints', 'http://127.0.0.1:1'], {}],
     [[], { ETCDCTL_DISCOVERY_SRV: 'herd.test', ETCDCTL_ENDPOINTS: 'http://127.0.0.1:1' }],
   ])(
-    'uses the endpoints from the SRV records given flags %j and environment %j',
+    'uses the endpoints from SRV records (flags %j, environment %j)',
     async (args, environment) => {
       const member = await fakeMember((response) => sendJson(response, 200, setResponse));
       const { hostname, port } = new URL(member.url);
@@ -42,7 +42,7 @@ describe('--discovery-srv', () => {
     },
   );
 
-  it('uses https for the TLS service, and combines both services', async () => {
+  it('combines the TLS and plain SRV records into https and http endpoints', async () => {
     const resolveSrv = fakeResolver({
       '_etcd-client-ssl._tcp.herd.test': [{ name: '127.0.0.1', port: 1 }],
       '_etcd-client._tcp.herd.test': [{ name: '127.0.0.1.', port: 2 }],
@@ -130,7 +130,7 @@ describe.runIf(hasOpenssl)('--cert-file, --key-file and --ca-file', () => {
       'tls: failed to use certificate and key: ',
     ],
   ])(
-    'exit with 1 before any request given flags %j and environment %j',
+    'reject invalid values before any request is sent (flags %j, environment %j)',
     async (args, environment, message) => {
       const member = await fakeMember((response) => sendJson(response, 200, setResponse));
 

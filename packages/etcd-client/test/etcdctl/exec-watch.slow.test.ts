@@ -61,7 +61,7 @@ const changes: readonly Change[] = [
 ];
 
 describe('exec-watch', () => {
-  it('starts the program with each change in its environment, and skips directories', async () => {
+  it('runs the program for each key change, and passes the change in variables', async () => {
     const member = await memberWithHistory(changes);
 
     const result = await execWatch(
@@ -155,7 +155,7 @@ describe('exec-watch', () => {
     ]);
   });
 
-  it('shares its output and environment with the program, and exits with 0 on SIGINT', async () => {
+  it('passes its stdout and environment to the program, and exits with 0 on SIGINT', async () => {
     const member = await memberWithHistory(changes.filter(({ dir }) => dir !== true));
     const script = 'echo $ETCD_WATCH_ACTION $ETCD_WATCH_MODIFIED_INDEX $ETCD_WATCH_KEY $FROM_US';
     const child = startEtcdctl(

@@ -72,7 +72,7 @@ describe('parseCommandLine', () => {
     expect(parseOrError(line)).toBe(`E_ETCDCTL_USAGE: ${message}`);
   });
 
-  it('lists every command in the help, and has help for individual commands', () => {
+  it('has a help entry for every command', () => {
     const missing = Object.keys(commands).filter((name) => {
       const [first = '', second] = name.split(' ');
       const helpText = second === undefined ? globalHelp() : (commandHelp(first) ?? '');

@@ -183,7 +183,7 @@ describe('auth.txt with ETCDCTL_API unset', () => {
   );
 });
 
-it('has more than 180 recordings, and every declared difference really differs', () => {
+it('has more than 180 recordings, and no declared deviation that equals its recording', () => {
   const goldens = readdirSync(goldenDir).flatMap((file) => readGoldens(join(goldenDir, file)));
 
   const redundantOverrides = goldens.filter(({ recorded, ours: ourResult }) => {

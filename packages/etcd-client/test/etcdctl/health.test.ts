@@ -21,7 +21,7 @@ async function memberWithSharedUrl(peerUrl: string): Promise<FakeMember> {
   return member;
 }
 
-it('reports a stopped member as unreachable even if another member responds at its address', async () => {
+it('reports a stopped member as unreachable when another one responds at its URL', async () => {
   const { url } = await memberWithSharedUrl(await refusingUrl());
 
   const result = await runOurs(['cluster-health'], { endpoints: url });
@@ -47,7 +47,7 @@ it('reports a running member behind a shared address as healthy', async () => {
   ]);
 });
 
-it("reports a member as healthy when the client's TLS handshake with its peer port fails", async () => {
+it('does not treat a failed TLS handshake on the peer port as a dead member', async () => {
   const peer = await fakeMember((response) => sendJson(response, 200, {}));
   const { url } = await memberWithSharedUrl(peer.url.replace('http:', 'https:'));
 

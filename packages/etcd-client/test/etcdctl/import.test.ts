@@ -137,7 +137,7 @@ describe('import', () => {
     expect(stderr).toBe(`cannot read snapshot file ${path}: larger than the limit of 256 MiB\n`);
   });
 
-  it('reports a missing flag or file before it contacts a member', async () => {
+  it('reports a missing --snap flag or snapshot file without contacting a member', async () => {
     const unreachable = { endpoints: 'http://127.0.0.1:1' };
 
     const withoutFlag = await runOurs(['import'], unreachable);

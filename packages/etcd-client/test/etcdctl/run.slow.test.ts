@@ -84,7 +84,7 @@ describe('endpoint selection', () => {
     expect(result).toEqual({ stdout: '1\n', stderr: '', code: 0 });
   });
 
-  it("dials through the node's link when running inside a node", async () => {
+  it('connects through the address that CORRAL_DIAL selects', async () => {
     const member = await startFakeCluster(singleMember);
     const { port } = new URL(member.url);
     const environment = { CORRAL_DIAL: '0.0', ETCDCTL_ENDPOINTS: `http://127.0.0.1:${port}` };
@@ -111,7 +111,7 @@ describe('endpoint selection', () => {
     expect(await run('--no-sync', 'get', '/a')).toEqual({ stdout: '', stderr: text, code: 4 });
   });
 
-  it('gives up on an endpoint after --timeout, so a read fails over and a write has an unknown outcome', async () => {
+  it('fails over a read after --timeout, but does not retry a write', async () => {
     const frozen = await fakeTcp(() => undefined);
     const member = await startFakeCluster(singleMember);
     const args = ['--no-sync', '--timeout', '200ms', '--total-timeout', '60s'];
@@ -162,7 +162,7 @@ it('prints every request as an equivalent curl command with --debug', async () =
 });
 
 describe('writes', () => {
-  it('are sent only once, and report an unknown outcome with exit code 4', async () => {
+  it('are not retried after a lost response, and exit with 4', async () => {
     const member = await fakeMember((response, { method }) => {
       if (method === 'GET')
         sendJson(response, 200, { members: singleMember('http://127.0.0.1:1') });
@@ -193,7 +193,7 @@ describe('Raft errors', () => {
     // applied.
     ['etcdserver: no leader', 'set', 'Error:  client: etcd cluster is unavailable'],
     ['etcdserver: request timed out', 'set', 'The write may still be applied\n'],
-  ])('reports "%s" for %s with its own message', async (cause, command, text) => {
+  ])('prints a specific message for the error "%s" during %s', async (cause, command, text) => {
     const member = await fakeMember((response, { path }) => {
       if (path === '/v2/members') sendJson(response, 200, { members: [] });
       else
@@ -221,7 +221,7 @@ describe('cluster-health', () => {
       { id: 'c3', peerURLs: [], clientURLs: thirdUrls },
     ];
 
-  it('distinguishes healthy, unreachable and unpublished members, and exits with 5', async () => {
+  it('reports a degraded cluster and exits with 5 if some members are unreachable', async () => {
     const deadUrl = await refusingUrl();
     const member = await startFakeCluster(threeMembers(deadUrl, []), { health: true });
 
@@ -311,7 +311,7 @@ describe('member commands', () => {
     );
   });
 
-  it('removes and updates a member by ID, and gives a hint for a name', async () => {
+  it('removes and updates a member by ID, and suggests the ID when given a name', async () => {
     const member = await startFakeCluster(singleMember);
     const run = (...args: string[]): Promise<unknown> =>
       runOurs(['member', ...args], { endpoints: member.url });

@@ -24,7 +24,7 @@ describe('API selection', () => {
     ['version', '3'],
     ['nonsense', '2'],
     ['', '2'],
-  ])('runs "%s" as v%s even if ETCDCTL_API names the other API', (line, api) => {
+  ])('selects the API for "%s" by its command alone: v%s', (line, api) => {
     const args = line.split(' ').filter((arg) => arg !== '');
 
     expect([undefined, '2', '3'].map((variable) => selectApi(args, variable))).toEqual([
@@ -52,7 +52,7 @@ describe('API selection', () => {
     ['member list -w table', '3'],
     ['--write-out json get a', '3'],
     ['member add n4 --peer-urls=http://h:1', '3'],
-  ])('lets ETCDCTL_API decide for "%s", and defaults to v%s', (line, api) => {
+  ])('follows ETCDCTL_API for "%s", and selects v%s if it is unset', (line, api) => {
     const args = line.split(' ');
 
     expect([undefined, '2', '3'].map((variable) => selectApi(args, variable))).toEqual([
@@ -72,7 +72,7 @@ describe('API selection', () => {
     ['--user root:pw role grant app --path /a --read', '2'],
     ['--user root:pw member add n4 http://h:1', '2'],
     ['--user root:pw member remove a1', '3'],
-  ])('runs "%s" as v%s, using the credential flags only as a tiebreaker', (line, api) => {
+  ])('selects the API for "%s", which has a credential flag: v%s', (line, api) => {
     expect(selectApi(line.split(' '))).toBe(api);
   });
 });

@@ -89,7 +89,7 @@ describe.each(programs)('%s', (program) => {
       'PUT\nw\xff\n1\n"w\\xff"\n',
     ],
     [
-      'v2 commands, as far as etcd 2 does',
+      'v2 commands, until the server replaces them with U+FFFD',
       `export ETCDCTL_API=2; etcdctl() { '${program}' --total-timeout=60s --timeout=60s "$@"; }; etcdctl set "/a$(b 376)" "$(b 377)1"; printf "\\3772" | etcdctl set /in; etcdctl get "/a$(b 376)"`,
       '\xef\xbf\xbd1\n\xef\xbf\xbd2\n\xef\xbf\xbd1\n',
     ],

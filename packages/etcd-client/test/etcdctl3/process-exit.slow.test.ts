@@ -19,20 +19,23 @@ function startCommand(...args: readonly string[]) {
   return { child, output: () => output, exited: once(child, 'exit') };
 }
 
-it.each(['SIGINT', 'SIGTERM'] as const)('terminates a watch by re-raising %s', async (signal) => {
-  const { child, output, exited } = startCommand('watch', 'w', '--rev', '1');
-  const put = startCommand('put', 'w', '1');
-  await put.exited;
-  await waitUntil('the change', () => output().includes('PUT\nw\n1\n'));
-  child.kill(signal);
+it.each(['SIGINT', 'SIGTERM'] as const)(
+  'dies from %s when that signal interrupts a watch',
+  async (signal) => {
+    const { child, output, exited } = startCommand('watch', 'w', '--rev', '1');
+    const put = startCommand('put', 'w', '1');
+    await put.exited;
+    await waitUntil('the change', () => output().includes('PUT\nw\n1\n'));
+    child.kill(signal);
 
-  expect(await exited).toEqual([null, signal]);
-});
+    expect(await exited).toEqual([null, signal]);
+  },
+);
 
 it.each([
   [['sh', '-c', 'exit 7'], 7],
   [['sh', '-c', 'kill -9 $$'], 255],
   [['no-such-program'], 1],
-])('derives the exit code of lock from its program %j', async (program, code) => {
+])('exits from lock with a code that reflects how the program %j ended', async (program, code) => {
   expect(await startCommand('lock', 'L', '--', ...program).exited).toEqual([code, null]);
 });

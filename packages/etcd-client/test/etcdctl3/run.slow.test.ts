@@ -265,7 +265,7 @@ describe('snapshot', () => {
     expect(existsSync(`${path}.part`)).toBe(false);
   });
 
-  it('rejects saving from several endpoints, and the status of a missing file', async () => {
+  it('rejects save with several endpoints, and status with a missing file', async () => {
     const twoEndpoints = `${server.clientUrl},${server.clientUrl}`;
     const multiEndpointSave = await runOursV3(['snapshot', 'save', join(dir, 'x')], {
       endpoints: twoEndpoints,
@@ -329,7 +329,7 @@ it('reports that a cluster does not serve the v3 API', async () => {
   );
 });
 
-it('evaluates throughput, the slowest write and the standard deviation in check perf', () => {
+it('check perf passes or fails on throughput, maximum latency and standard deviation', () => {
   const uniformLatencies = Array.from({ length: 60 * 150 }, () => 0.01);
 
   expect(evaluatePerf(uniformLatencies, 150)).toEqual([

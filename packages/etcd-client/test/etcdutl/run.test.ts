@@ -69,7 +69,7 @@ describe('etcdutl', () => {
     expect((await run('hashkv', database, '--rev', '6')).stderr).toContain('is a future revision');
   });
 
-  it("restores a snapshot by running the store's executable", async () => {
+  it('restores a snapshot by running etcd2 restore', async () => {
     const { code, invocations } = await run('snapshot', 'restore', 'x.db', '--data-dir', 'new');
 
     expect([code, invocations]).toEqual([
@@ -78,7 +78,7 @@ describe('etcdutl', () => {
     ]);
   });
 
-  it('adds nothing to the error that a failed restore has printed', async () => {
+  it('prints no second error when etcd2 restore fails', async () => {
     let stderr = '';
     const code = await runEtcdutl(['snapshot', 'restore', 'x.db'], {
       stdout: () => undefined,

@@ -77,7 +77,7 @@ describe('v3 writes', () => {
     [503, failures.timedOut, 'E_UNKNOWN_OUTCOME'],
     [408, failures.requestCanceled, 'E_UNKNOWN_OUTCOME'],
     [400, failures.duplicateKey, 'E_ETCD3_API'],
-  ])('do not fail over after status %i (%o), and fail with %s', async (status, failure, code) => {
+  ])('do not fail over after status %i (%o), but throw %s', async (status, failure, code) => {
     const [first, second] = [await rejectingMember(status, failure), await acceptingMember()];
 
     const error: unknown = await clientWithEndpoints(first.url, second.url)
@@ -181,7 +181,7 @@ describe('authentication', () => {
   it.each([
     ['has expired', failures.invalidAuthToken],
     ['has an old auth revision', failures.oldAuthRevision],
-  ])('logs in once, and again when the token %s', async (_label, rejection) => {
+  ])('reuses its token, and logs in again when the token %s', async (_label, rejection) => {
     const { url, invalidateToken } = await memberWithAuth(rejection);
     const etcd = rootClient(url);
 

@@ -109,7 +109,7 @@ it("reports a rejection with the server's status and message", async () => {
   });
 });
 
-it("fails over when a connection is refused or a write's stream is refused unread", async () => {
+it('fails over a write after a refused connection or REFUSED_STREAM', async () => {
   const deadUrl = (await refusingUrl()).replace('http:', 'https:');
   const draining = await startMember((stream) => stream.close(7));
   const healthy = await startMember((stream) => respond(stream, [Buffer.alloc(0)]));

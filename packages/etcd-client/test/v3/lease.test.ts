@@ -79,7 +79,7 @@ it('renews a lease three times per TTL, and loses it when renewals keep failing'
   expect(wasLost).toBe(false);
 });
 
-it('marks a lease as lost when its client closes, which stops the renewals', async () => {
+it('marks a lease as lost when its client is closed', async () => {
   const etcd = createV3Client([(await startMember()).url]);
   const lease = await etcd.lease(60);
 
@@ -101,7 +101,7 @@ it('fails a pending lock when the client closes', async () => {
   await rejection;
 });
 
-it('does not grant the lock to a contender whose key was deleted', async () => {
+it("fails to acquire a lock if the client's own lock key was deleted", async () => {
   const { url } = await startMember([[]]);
 
   await expect(createV3Client([url]).lock('job')).rejects.toThrow(/job\/7 .*deleted/);

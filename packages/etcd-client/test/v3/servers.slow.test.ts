@@ -95,7 +95,7 @@ describe.each(programs)('Etcd3Client against %s', (program) => {
     expect(events).toEqual(['put w/a 1 ', 'put w/b 2 ', 'delete w/a  1']);
   });
 
-  it('renews a lease until it is revoked, and reports when another client revoked it', async () => {
+  it('keeps leases alive, and detects when another client revokes one', async () => {
     const clock = new ManualClock();
     await using holder = new Etcd3Client({ endpoints: [server.clientUrl], clock });
     const [keptLease, revokedLease] = [await holder.lease(60), await holder.lease(60)];

@@ -8,7 +8,7 @@ const desired = {
   entries: ['route 10.1.2.0/24 via 10.9.0.2 dev eth0', 'route 10.1.3.0/24 via 10.0.0.3 dev eth0'],
 };
 
-it('reports a failed command with its reason and advice, and still runs the later ones', async () => {
+it('runs all commands even if one fails, and reports the failure with advice', async () => {
   const commands: (readonly string[])[] = [];
   const run: ProgramRunner = async (argv, input = []) => {
     if (argv.includes('-json')) return Promise.resolve('[]\n[]\n[]\n');
@@ -38,7 +38,7 @@ it('reports a failed command with its reason and advice, and still runs the late
   ]);
 });
 
-it('passes input lines to a program, and reports its error output or that it is missing', async () => {
+it("runProgram returns a program's output, or throws if it fails or is missing", async () => {
   expect(await runProgram(['cat'], ['a', 'b'])).toBe('a\nb\n');
   await expect(runProgram(['sh', '-c', 'echo no >&2; exit 2'])).rejects.toThrow(
     expect.objectContaining({ code: 'E_PROGRAM', message: 'no' }),

@@ -153,7 +153,7 @@ describe.runIf(hasNamespaces('packets between the containers of two nodes'))(
       await expectTraffic(addresses);
     });
 
-    it("keeps the MAC of another flanneld's device, and logs a cleanup command for switching back", async () => {
+    it('keeps the MAC of a device from another flanneld, even after cleanup', async () => {
       const [node] = nodes;
       if (node === undefined) return;
       const mac = 'aa:67:33:04:55:c2';
@@ -175,7 +175,7 @@ describe.runIf(hasNamespaces('packets between the containers of two nodes'))(
       expect(await device()).toContain(mac);
     });
 
-    it('carries traffic over host-gw, and removes what vxlan left behind', async () => {
+    it('carries traffic over host-gw, and removes the earlier vxlan device', async () => {
       const addresses = await startNetwork({ Type: 'host-gw' }, '--ip-masq', '--clean-exit');
       await expectTraffic(addresses);
 
@@ -187,7 +187,7 @@ describe.runIf(hasNamespaces('packets between the containers of two nodes'))(
       }
     });
 
-    it("masquerades containers behind their node's address for outside hosts", async () => {
+    it("uses the node's address as the source of container traffic to outside hosts", async () => {
       const [node] = nodes;
       if (node === undefined) return;
       await vi.waitFor(async () => {
@@ -195,7 +195,7 @@ describe.runIf(hasNamespaces('packets between the containers of two nodes'))(
       }, waitOptions);
     });
 
-    it('keeps a route to a node only while it has a lease', async () => {
+    it("adds a route when another node's lease appears, and deletes it with the lease", async () => {
       const [node] = nodes;
       if (node === undefined) return;
       const lease = '/coreos.com/network/subnets/10.1.0.0-24';

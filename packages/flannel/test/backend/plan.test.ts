@@ -52,7 +52,7 @@ describe('host-gw', () => {
     expect(backend.mtu).toBe(1_500);
   });
 
-  it('adds a route for each node, and changes only what differs', () => {
+  it("adds a route to each other node's subnet, unless it already exists", () => {
     const desired = backend.desiredState(localSubnet, node2Leases);
     expect(planChanges(desired, emptyKernel)).toEqual({
       ip: ['route replace 10.1.2.0/24 via 10.0.0.2 dev eth0 proto 168'],
@@ -64,7 +64,7 @@ describe('host-gw', () => {
     });
   });
 
-  it('replaces the route of a subnet with a new holder, and deletes the route of a removed lease', () => {
+  it('updates the routes when a lease changes hands or is removed', () => {
     const oldLeases = makeLeases('10.1.2.0-24', '{"PublicIP":"10.0.0.9","BackendType":"host-gw"}');
     const node3Leases = makeLeases(
       '10.1.3.0-24',
@@ -148,7 +148,7 @@ describe('vxlan', () => {
     );
   });
 
-  it('recreates the device and all its entries when a fixed setting changes', () => {
+  it('recreates the device and its entries when the UDP port changes', () => {
     const otherPortBackend = vxlan({ backendOptions: new Map([['port', 4_789]]) }, external);
     const { ip, bridge } = planChanges(
       otherPortBackend.desiredState(localSubnet, node2Leases),
@@ -177,7 +177,7 @@ describe('vxlan', () => {
     ).toContain(`link add flannel.1 address ${mac} `);
   });
 
-  it('derives a new MAC when its own device encodes an earlier public IP', () => {
+  it("regenerates the device's MAC when the node's public IP has changed", () => {
     const { devices } = kernelStateFor(backend, []);
     const moved = vxlan(
       { backendOptions: new Map() },
@@ -188,7 +188,7 @@ describe('vxlan', () => {
     expect(moved.device?.mac).toBe('0e:f1:0a:00:00:09');
   });
 
-  it('replaces host-gw without leaving a stale route', () => {
+  it('leaves no stale route after a switch from host-gw', () => {
     const text = '{"PublicIP":"10.0.0.2","BackendType":"host-gw"}';
     const oldLeases = [...makeLeases('10.1.2.0-24', text), ...makeLeases('10.1.3.0-24', text)];
     const { ip } = planChanges(

@@ -51,7 +51,7 @@ describe('planFilter', () => {
     ]);
   });
 
-  it("inserts its jump after a node's link faults", () => {
+  it("inserts its jump after the jumps to Corral's fault injection chains", () => {
     const withFaultChains =
       '*filter\n-A FORWARD -j CORRAL-IN\n-A FORWARD -j CORRAL\n-A FORWARD -j MINE\nCOMMIT\n';
 

@@ -49,7 +49,7 @@ function start(name: string, ...args: readonly string[]): Child {
   return child;
 }
 
-it('waits for a configuration, logs each problem once, and reports ready with its subnet', async () => {
+it('waits for a valid configuration, then writes its subnet and reports ready', async () => {
   let log = '';
   mkdirSync(join(dir, 'run'));
   writeFileSync(join(dir, 'run/subnet.env'), 'FLANNEL_SUBNET=10.9.0.1/24\n');
@@ -104,7 +104,7 @@ it('waits for a configuration, logs each problem once, and reports ready with it
   ]);
 });
 
-it('reports ready after the configuration timeout, and runs --on-change for the first subnet', async () => {
+it('reports ready without a subnet after the configuration timeout', async () => {
   const changeMarkerPath = join(dir, 'changed');
   const readNotifications = (): string => readFileSync(join(dir, 'notified'), 'utf8');
   start(

@@ -58,10 +58,10 @@ describe('readSettings', () => {
   it.each([
     [['-help'], 0, /^Usage: flanneld \[OPTION\]\.\.\.\n {2}-etcd-endpoints=/],
     [['-h'], 0, /^Usage/],
-    [['words'], 0, /^Usage/],
+    [['extra-arg'], 0, /^Usage/],
     [['-version'], 0, /^0\.6\.2\n$/],
     [['-nope'], 2, /^flag provided but not defined: -nope\nUsage/],
-  ])('exits for %j', (args, code, stderr) => {
+  ])('exits with usage or version text for %j', (args, code, stderr) => {
     expect(readSettings(args, {})).toEqual({
       kind: 'exit',
       code,

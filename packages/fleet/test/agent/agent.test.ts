@@ -26,7 +26,7 @@ const pidOf = async ({ units }: TestMachine, unit: string): Promise<number | und
   (await units.states([unit]))[0]?.mainPid;
 
 describe('Agent', () => {
-  it("loads all of its machine's units before starting any, and reports their states", async () => {
+  it('loads all units assigned to its machine before it starts any of them', async () => {
     await cluster.launch('a.service', { on: 'm1' });
     await cluster.launch('b.service', { on: 'm1' });
     await cluster.launch('c.service', { on: 'm1', state: 'loaded' });
@@ -76,7 +76,7 @@ describe('Agent', () => {
     ]);
   });
 
-  it('keeps a stopped unit launched long enough for fleetctl 1.0 to see it', async () => {
+  it('briefly reports a stopped unit as launched, for the sake of fleetctl 1.0', async () => {
     await cluster.launch('a.service', { on: 'm1' });
     cluster.start('m1');
     const launchedOn = async (): Promise<string | undefined> =>
@@ -98,7 +98,7 @@ describe('Agent', () => {
     expect(launchedOnAtStop).toBe('m1');
   });
 
-  it('restarts on request, starts only a unit that is down, and reports the fulfilled generation', async () => {
+  it("carries out start and restart requests, and reports each one's generation", async () => {
     await cluster.launch('a.service', { on: 'm1' });
     const machine = cluster.start('m1');
     await waitForStates('a.service', 'm1 loaded active');
@@ -173,7 +173,7 @@ describe('Agent', () => {
     expect(warnings).toHaveLength(1);
   });
 
-  it('retries a start until a required unit has arrived', async () => {
+  it('retries a start that failed because a required unit was missing', async () => {
     await cluster.launch('a.service', { on: 'm1' });
     const { units, log } = cluster.start('m1');
     const command = units.command.bind(units);
@@ -188,7 +188,7 @@ describe('Agent', () => {
     expect(log.lines.filter(({ fields }) => fields['unit'] === 'a.service')).toHaveLength(1);
   });
 
-  it('tries a unit with a bad setting once, and again after its text changes', async () => {
+  it('does not retry a unit with a bad setting until its text changes', async () => {
     const { units, log } = cluster.start('m1');
     let starts = 0;
     units.command = (verb, unit) => {
@@ -209,7 +209,7 @@ describe('Agent', () => {
     expect(JSON.stringify(log.lines)).toContain('bad unit file setting');
   });
 
-  it('lets a slowly stopping unit block only the units that conflict with it', async () => {
+  it('delays only conflicting units while another unit is slow to stop', async () => {
     await cluster.launch('slow.service', { on: 'm1' });
     const { units } = cluster.start('m1');
     await cluster.advanceUntil(async () =>
@@ -283,7 +283,7 @@ describe('an agent that cannot reach the store', () => {
     return machine;
   }
 
-  it('keeps units running for most of a TTL, and stops them before others may start them', async () => {
+  it('stops its non-global units shortly before its TTL expires', async () => {
     await cluster.launch('g.service', { text: '[X-Fleet]\nGlobal=true' });
     const { units, connection } = await startMachine();
     await waitForStates('g.service', 'm1 loaded active');
@@ -298,7 +298,7 @@ describe('an agent that cannot reach the store', () => {
     expect(units.calls).not.toContain('stop g.service');
   });
 
-  it('keeps units running while the store has no quorum, and stops them one TTL after the last proof', async () => {
+  it('keeps units running for as long as probes show that the store has no quorum', async () => {
     const { units, connection, store } = await startMachine();
 
     connection.isCut = true;
@@ -313,7 +313,7 @@ describe('an agent that cannot reach the store', () => {
     expect(units.calls).toContain('stop a.service');
   });
 
-  it('stops units if the outage is too short for engines to have noticed', async () => {
+  it('stops its units anyway if the store lost its quorum only briefly', async () => {
     const { units, connection, store } = await startMachine();
 
     connection.isCut = true;
@@ -328,7 +328,7 @@ describe('an agent that cannot reach the store', () => {
     ['restarts a unit that is still placed here', 'm1', 'start a.service', 'active'],
     ['unloads a unit that has moved', 'm2', 'unload a.service', 'inactive'],
   ])(
-    'waits for a fresh read after reconnecting, and then %s',
+    'rereads the registry after reconnecting, and only then %s',
     async (_, target, call, activeState) => {
       const { units, connection } = await startMachine();
       connection.isCut = true;
@@ -354,7 +354,7 @@ describe('an agent that cannot reach the store', () => {
 describe('oneshot units', () => {
   const text = 'Type=oneshot\n';
 
-  it('runs a oneshot on only one machine, until a user requests another start', async () => {
+  it('does not rerun a completed oneshot on another machine unless a user starts it', async () => {
     await cluster.launch('a.service', { on: 'm1', text });
     const first = cluster.start('m1');
     await cluster.advanceUntil(async () => {

@@ -62,7 +62,7 @@ it('distinguishes serving, leaderless, stopped and silent members', async () => 
   expect(await members.probeAll()).toEqual(['has a leader', 'has no leader', 'refused', 'silent']);
 });
 
-it('counts a refused connection only at a URL where that member has responded before', async () => {
+it('reports a member as refused only at a URL where it has responded before', async () => {
   const local = await startStub('a1');
   const members = createStoreMembers(() => [
     member('a1', local.url),

@@ -219,7 +219,7 @@ describe('/units', () => {
     );
   });
 
-  it('reports a unit as launched on the first read after a stop, as a fleetctl 1.0 restart needs', async () => {
+  it('reports a stopped unit as launched on the first read only, for fleetctl 1.0', async () => {
     await cluster.addMachine('m1');
     await cluster.run('a.service', 'm1');
     const getUnit = async (): Promise<unknown> =>
@@ -284,7 +284,7 @@ describe('/state', () => {
     expect(await list('?machineID=m3')).toEqual({});
   });
 
-  it("returns the state from the unit's own machine, or an empty object before there is one", async () => {
+  it("returns a unit's state on its target machine, or {} if none is reported yet", async () => {
     await cluster.run('a.service', 'm2');
     await cluster.report('a.service', 'm1', { activeState: 'inactive' });
     await cluster.submit('b.service', 'launched');
@@ -313,7 +313,7 @@ describe('/machines', () => {
     );
   });
 
-  it('patches metadata, accepting both value formats that clients use', async () => {
+  it('patches metadata with values given as a string or as an object', async () => {
     await cluster.addMachine('m1');
 
     const response = await patch([
@@ -337,7 +337,7 @@ describe('/machines', () => {
     [{ op: 'remove', path: '/../metadata/a' }, 'machine metadata path invalid'],
     [{ op: 'remove', path: '/m1/metadata/..' }, 'machine metadata path invalid'],
     [{ op: 'add', path: '/m1/metadata/a' }, 'invalid value: add and replace require a value'],
-  ])('applies no operation of a patch that contains %j', async (operation, message) => {
+  ])('rejects the whole patch if it contains %j', async (operation, message) => {
     await cluster.addMachine('m1');
 
     const response = await patch([{ op: 'remove', path: '/m1/metadata/region' }, operation]);

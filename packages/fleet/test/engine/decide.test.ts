@@ -47,7 +47,7 @@ describe('placing a unit', () => {
     ['that is inactive', 'a.service', { state: 'inactive' }],
     ['that is a template', 'a@.service', {}],
     ['that is global', 'a.service', { xFleet: ['Global=true'] }],
-  ] as const)('gives no machine to a unit %s', (_, name, spec) => {
+  ] as const)('does not place a unit %s', (_, name, spec) => {
     expect(placeOnce(threeMachines, { [name]: spec })).toEqual({});
     expect(placeOnce(threeMachines, { [name]: { ...spec, on: 'm1' } })).toEqual({});
   });
@@ -67,7 +67,7 @@ describe('placing a unit', () => {
     });
   });
 
-  it('requires one allowed value for each metadata key, and moves a unit whose machine lacks one', () => {
+  it('moves a unit to a machine that matches all of its MachineMetadata= keys', () => {
     const machines = {
       m1: { region: 'us' },
       m2: { region: 'eu', disk: 'ssd' },
@@ -88,7 +88,7 @@ describe('placing a unit', () => {
 describe('conflicting units', () => {
   const exclusive = { xFleet: ['Conflicts=web@*.service'] };
 
-  it('spreads them over machines, and leaves the excess unplaced', () => {
+  it('places each on a different machine, and leaves the rest unplaced', () => {
     const units = Object.fromEntries([1, 2, 3, 4].map((i) => [`web@${i}.service`, exclusive]));
 
     expect(placeOnce(threeMachines, units)).toEqual({
@@ -98,7 +98,7 @@ describe('conflicting units', () => {
     });
   });
 
-  it('honors a one-sided conflict, and keeps the first by name in place', () => {
+  it('moves the later unit by name, even if only one of the two declares the conflict', () => {
     const units = {
       'a.service': { on: 'm1' },
       'b.service': { xFleet: ['Conflicts=a.*'], on: 'm1' },
@@ -107,7 +107,7 @@ describe('conflicting units', () => {
     expect(placeOnce(threeMachines, units)).toEqual({ 'a.service': 'm1', 'b.service': 'm2' });
   });
 
-  it('avoids machines with a conflicting global unit, but does not move for a later one', () => {
+  it('keeps a new unit away from a conflicting global unit, but does not evict a placed one', () => {
     const globalUnit = { xFleet: ['Global=true', 'MachineMetadata=disk=ssd'] };
     const xFleet = ['Conflicts=g.service'];
     const units = { 'a.service': { xFleet }, 'g.service': globalUnit };
@@ -120,7 +120,7 @@ describe('conflicting units', () => {
 });
 
 describe('units with MachineOf=', () => {
-  it('places a group in one round on a machine that fits all of it', () => {
+  it('places all peers in one round on a machine that fits them all', () => {
     const machines = { m1: {}, m2: { disk: 'ssd' } };
     const units = {
       'db.service': {},
@@ -135,7 +135,7 @@ describe('units with MachineOf=', () => {
     expect(Object.keys(placed)).toHaveLength(4);
   });
 
-  it('moves a group together', () => {
+  it('moves a unit together with its peer', () => {
     const units = {
       'db.service': { xFleet: ['MachineID=m2'], on: 'm1' },
       'watch.service': { xFleet: ['MachineOf=db.service'], on: 'm1' },
@@ -144,7 +144,7 @@ describe('units with MachineOf=', () => {
     expect(placeOnce(threeMachines, units)).toEqual({ 'db.service': 'm2', 'watch.service': 'm2' });
   });
 
-  it('places part of a group if no machine can take all of it', () => {
+  it('places only the units that fit if no machine can take all peers', () => {
     const units = {
       'db.service': {},
       'odd.service': { xFleet: ['MachineOf=db.service', 'MachineMetadata=disk=ssd'] },
@@ -165,7 +165,7 @@ describe('units with MachineOf=', () => {
 });
 
 describe('units with Replaces=', () => {
-  it('does not displace a global unit, which has no other machine', () => {
+  it('does not displace a global unit', () => {
     const cluster = buildCluster(
       { m1: {} },
       {
@@ -179,7 +179,7 @@ describe('units with Replaces=', () => {
     expect(names).toEqual(['new.service', 'g.service']);
   });
 
-  it('moves the replaced unit and its followers to a machine that fits', () => {
+  it('moves the replaced unit to another machine, along with its MachineOf= dependents', () => {
     const units = {
       'new.service': { xFleet: ['Replaces=old.service'], on: 'm1' },
       'old.service': { xFleet: ['MachineMetadata=disk=ssd'], on: 'm1' },
@@ -194,7 +194,7 @@ describe('units with Replaces=', () => {
     });
   });
 
-  it('displaces nothing across machines or in a replacement cycle', () => {
+  it('ignores a replacement cycle, and a replaced unit that is on another machine', () => {
     const cycle = {
       'a.service': { xFleet: ['Replaces=b.service'], on: 'm1' },
       'b.service': { xFleet: ['Replaces=c.service'], on: 'm1' },
@@ -218,14 +218,14 @@ describe('units on a lost machine', () => {
   const formatTasks = ({ tasks }: Decision): readonly string[] =>
     tasks.map(({ kind, unit, machineId }) => `${kind} ${unit} ${machineId}`);
 
-  it('moves them to another machine', () => {
+  it('are moved to another machine', () => {
     const decision = decide(cluster, defaultOptions);
 
     expect(formatTasks(decision)).toEqual(['remove a.service gone', 'place a.service m2']);
     expect(decision.holdReason).toBeUndefined();
   });
 
-  it('holds them for one TTL after a store outage', () => {
+  it('stay in place for one TTL after a store outage', () => {
     const memory = { ...defaultOptions.memory, storeSinceMs: defaultOptions.nowMs - 29_999 };
     const duringHold = decide(cluster, { ...defaultOptions, memory });
     const afterHold = decide(cluster, {
@@ -241,7 +241,7 @@ describe('units on a lost machine', () => {
     expect(formatTasks(afterHold)).toHaveLength(2);
   });
 
-  it('removes an inactive unit even during the hold', () => {
+  it('are unscheduled if inactive, even right after a store outage', () => {
     const units = { 'a.service': { on: 'gone', state: 'inactive' } } as const;
     const memory = { ...defaultOptions.memory, storeSinceMs: defaultOptions.nowMs };
 
@@ -294,7 +294,7 @@ describe('units on a lost machine', () => {
           [1_000_000, ['m1', 'm2']],
         ],
       ],
-    ] as const)('holds the units if the machines disappeared %s', (_, times) => {
+    ] as const)('leaves the units in place if the machines disappeared %s', (_, times) => {
       const decision = observeAndDecide(times);
 
       expect([formatTasks(decision), decision.holdReason]).toEqual([

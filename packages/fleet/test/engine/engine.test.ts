@@ -119,7 +119,7 @@ describe('the leading engine', () => {
     await waitForLeader('m1');
   });
 
-  it('does not mistake the interval between its rounds for an outage', async () => {
+  it('does not mistake a long reconcile interval for a store outage', async () => {
     await cluster.submit('a.service', 'launched');
     await cluster.place('a.service', 'lost');
     await cluster.addMachine('m1');

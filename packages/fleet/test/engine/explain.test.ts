@@ -62,13 +62,13 @@ describe('explainUnit', () => {
     [{ 'b.service': { state: 'inactive' } }, 'is inactive'],
     [{ 'b.service': { xFleet: ['MachineID=m3'] } }, 'has no machine either'],
     [{ 'b.service': { xFleet: ['Global=true', 'MachineID=m3'] } }, 'does not run there'],
-  ])('explains what is wrong with a MachineOf= peer: %j', (units, state) => {
+  ])("explains why a unit's MachineOf= peer is unavailable: %j", (units, state) => {
     const explanation = explain({ 'a.service': { xFleet: ['MachineOf=b.service'] }, ...units });
 
     expect(explanation?.machines.get('m2')).toBe(`MachineOf= requires b.service, which ${state}`);
   });
 
-  it('gives the obstacle for each machine', () => {
+  it('reports for each machine why the unit cannot run there', () => {
     const explanation = explain({
       'a.service': { xFleet: ['MachineOf=b.service', 'MachineMetadata=region=us'] },
       'b.service': { on: 'm2' },
@@ -80,7 +80,7 @@ describe('explainUnit', () => {
     });
   });
 
-  it('mentions a missing leader, and returns undefined for an unknown unit', () => {
+  it('notes that placement is waiting for a leader if there is none', () => {
     expect(explain({ 'a.service': {} }, { lease: undefined })?.summary).toBe(
       'it will be placed on 1b7d4928... once an engine is elected leader; there is no leader now',
     );

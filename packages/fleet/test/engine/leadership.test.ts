@@ -20,7 +20,7 @@ beforeEach(() => {
   keys = new LeaseKeys({ etcd: client(), prefix });
 });
 
-it("grants leadership to one engine for the lease's TTL, in fleet's format", async () => {
+it('grants leadership to one engine at a time, until its lease expires', async () => {
   const [engine, rival] = [createLeadership('m1'), createLeadership('m2')];
 
   await engine.claim();
@@ -56,7 +56,7 @@ it('loses leadership when another engine holds the lease', async () => {
   expect(engine.isLeading).toBe(false);
 });
 
-it('takes the lease from an older engine, but leads only after the old lease would have expired', async () => {
+it('waits out the remaining TTL after taking the lease from an older engine version', async () => {
   await client().keys.set(`${prefix}lease/engine-leader`, 'm0', { ttl: 5 });
   const engine = createLeadership('m1');
 
@@ -78,7 +78,7 @@ it('does not lead if the cluster requires a newer engine version', async () => {
   expect((await readValuesUnder(client(), prefix)).get('engine/version')).toBe('2');
 });
 
-it('raises the version that older engines agreed on', async () => {
+it("raises the cluster's engine version if it is lower than its own", async () => {
   await client().keys.set(`${prefix}engine/version`, '0');
 
   await createLeadership('m1').claim();

@@ -181,7 +181,7 @@ it('never displaces a global unit with a newly placed one', () => {
   );
 });
 
-it('decides the same regardless of the order in which the cluster is read', () => {
+it('makes the same decisions regardless of the order of units and machines', () => {
   fc.assert(
     fc.property(clusterArbitrary, (before) => {
       const reversed = {

@@ -31,7 +31,7 @@ function resolveUnitPath(arg: string): string {
   return /^(a|g|w@\d|z)(\.service)?$/.test(arg) ? join(unitsDir, arg) : arg;
 }
 
-describe.each(['API', 'etcd'])('with --driver=%s', (driver) => {
+describe.each(['API', 'etcd'])('output compared with fleetctl 1.0, using --driver=%s', (driver) => {
   let fixture: FleetctlFixture;
   let connectionFlags: readonly string[];
 

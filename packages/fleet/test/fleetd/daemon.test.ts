@@ -54,7 +54,7 @@ function startDaemon(
 const countActive = async (units: FakeUnits): Promise<number> =>
   (await units.states()).filter(({ activeState }) => activeState === 'active').length;
 
-it('spreads 100 units over five machines, which then send under 20 requests per second to the store', async () => {
+it('sends under 20 store requests per second from five idle machines with 100 units', async () => {
   const clock = new ManualClock();
   const keyPrefix = '/idle/';
   const registry = new Registry({ etcd: client(), prefix: keyPrefix, logger: silentLogger });

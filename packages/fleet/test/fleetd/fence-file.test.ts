@@ -26,7 +26,7 @@ it('lets the next daemon continue the countdown', () => {
   expect(openFenceFile().ageMs()).toBe(7_000);
 });
 
-it('ignores a time from an earlier boot, and invalid contents', () => {
+it('ignores a fence file that is from an earlier boot or is invalid', () => {
   openFenceFile().keep(0);
   uptimeMs = 50;
   expect(openFenceFile().ageMs()).toBeUndefined();

@@ -68,7 +68,7 @@ it('serves the API and metrics on the configured socket', async () => {
   expect(existsSync(socket)).toBe(false);
 });
 
-it('registers its machine, reloads on SIGHUP, dumps its state on SIGUSR1 and deregisters on SIGTERM', async () => {
+it('handles SIGHUP, SIGUSR1 and SIGTERM by reloading, dumping state and deregistering', async () => {
   const registry = new Registry({ etcd: client(), logger: silentLogger });
   const readMachine = async (): Promise<Machine | undefined> =>
     (await registry.assignments()).machines.get('m1');

@@ -70,7 +70,7 @@ it.each([
   );
 });
 
-it('ends a followed log on both machines when the reader aborts', async () => {
+it('kills the remote journalctl when the reader of a followed log aborts', async () => {
   const reports = await connectRemotely();
   const controller = new AbortController();
   const log = await reports.log(location, { lines: 1, follow: true, signal: controller.signal });

@@ -15,11 +15,11 @@ describe('outage detection', () => {
     // Two of four members are not a quorum.
     [true, ['refused', 'refused', 'silent', 'silent']],
     [false, ['refused', 'refused', 'silent', 'silent', 'silent']],
-  ])('concludes that an outage is %s for the probe results %j', (provesOutage, results) => {
+  ])('reports outage = %s for the probe results %j', (provesOutage, results) => {
     expect(updateOutage(undefined, results, 5) !== undefined).toBe(provesOutage);
   });
 
-  it('spans the first to the last consecutive proof', () => {
+  it('tracks an outage from its first probe to its last, and resets it after a gap', () => {
     const first = updateOutage(undefined, ['refused'], 5);
     const second = updateOutage(first, ['refused'], 9);
     const interrupted = updateOutage(second, ['silent'], 12);
@@ -29,6 +29,6 @@ describe('outage detection', () => {
   });
 });
 
-it('counts an outage as long from half a TTL on', () => {
+it('treats an outage of at least half a TTL as long', () => {
   expect([isLongOutage(14_999, 30_000), isLongOutage(15_000, 30_000)]).toEqual([false, true]);
 });

@@ -13,7 +13,7 @@ const patternTexts = (patterns: Requirements['conflicts']): readonly string[] =>
   patterns.map(({ text }) => text);
 
 describe('readRequirements', () => {
-  it("expands the specifiers of the unit's name", () => {
+  it("expands specifiers from the unit's name", () => {
     const requirements = read(
       'web@1.service',
       'MachineOf=%p-data@%i.service',
@@ -40,7 +40,7 @@ describe('readRequirements', () => {
     expect(requirements.mistakes).toEqual([]);
   });
 
-  it('collects the values of each metadata key from all syntaxes', () => {
+  it('merges MachineMetadata= values from quoted, unquoted and legacy lines', () => {
     const requirements = read(
       'web.service',
       'MachineMetadata="region=eu"  "disk=ssd"',
@@ -57,7 +57,7 @@ describe('readRequirements', () => {
     );
   });
 
-  it('splits names at spaces, and reads the old option names first', () => {
+  it('splits unit names at spaces, and lists those from legacy options first', () => {
     const requirements = read(
       'web.service',
       'MachineOf=a.service b.service',

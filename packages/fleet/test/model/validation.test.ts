@@ -26,7 +26,7 @@ describe('unitProblem', () => {
     expect(validate('a.service', ...lines)).toBe(message);
   });
 
-  it('validates an instance with its own name expanded', () => {
+  it('expands the instance specifier before it validates the requirements', () => {
     const lines = ['MachineOf=b@%i.service', 'Conflicts=b@2.service'];
 
     expect(validate('a@.service', ...lines)).toBeUndefined();
@@ -34,7 +34,7 @@ describe('unitProblem', () => {
     expect(validate('a@2.service', ...lines)).toContain('peer "b@2.service"');
   });
 
-  it('accepts harmless combinations, including one that fleet rejects', () => {
+  it('accepts MachineID with Conflicts, and Global with Conflicts or MachineMetadata', () => {
     expect(validate('a.service', 'MachineID=a', 'Conflicts=b.service')).toBeUndefined();
     expect(validate('a.service', 'Global=true', 'Conflicts=b.service')).toBeUndefined();
     expect(validate('a.service', 'Global=true', 'MachineMetadata=a=b')).toBeUndefined();

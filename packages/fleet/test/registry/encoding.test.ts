@@ -36,7 +36,7 @@ const state: UnitState = {
 };
 
 describe('registry encoding', () => {
-  it("matches fleet's byte for byte", () => {
+  it('encodes values byte for byte as the original fleet does', () => {
     expect(encodeMachine(machine)).toBe(
       String.raw`{"ID":"abc","PublicIP":"10.0.0.3","Metadata":{"10":"\u003cc\u003e",` +
         String.raw`"9":"a\u0026b","region":"eu"},"Capabilities":{"DISABLE_ENGINE":false,` +

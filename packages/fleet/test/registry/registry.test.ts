@@ -171,7 +171,7 @@ describe('changing units', () => {
   });
 
   it.each(['', '.', '..', 'a.service/target', '../machines'])(
-    'changes nothing for the name %j, which would address another key',
+    'ignores requests for the unit name %j, which would address another key',
     async (name) => {
       await cluster.submit('a.service');
       await cluster.place('a.service', 'm1');
@@ -195,18 +195,21 @@ describe('changing units', () => {
     ['a', [], 'inactive', 'unit name must contain "."'],
     ['a.service', ['Global=true', 'MachineID=a'], 'inactive', 'cannot be used with Global'],
     ['a@.service', [], 'launched', 'cannot activate template "a@.service"'],
-  ] as const)('rejects storing %s with %j as %s', async (name, lines, targetState, message) => {
-    const fullText = `${text}[X-Fleet]\n${lines.join('\n')}`;
+  ] as const)(
+    'rejects the unit %s with the [X-Fleet] lines %j and the target state %s',
+    async (name, lines, targetState, message) => {
+      const fullText = `${text}[X-Fleet]\n${lines.join('\n')}`;
 
-    await expect(cluster.submit(name, targetState, fullText)).rejects.toMatchObject({
-      code: 'E_UNIT_REFUSED',
-      message: expect.stringContaining(message) as string,
-    });
-  });
+      await expect(cluster.submit(name, targetState, fullText)).rejects.toMatchObject({
+        code: 'E_UNIT_REFUSED',
+        message: expect.stringContaining(message) as string,
+      });
+    },
+  );
 });
 
 describe('Presence', () => {
-  it("replaces its predecessor's entry, but not that of another machine", async () => {
+  it("replaces an earlier agent's registration, but not that of a clone with another IP", async () => {
     const machine = buildMachine('m1');
     await cluster.agent('m1').announce(machine);
 
@@ -243,7 +246,7 @@ describe('Presence', () => {
     expect(value?.node.key).toBe(`${prefix}job/a.service/target-state`);
   });
 
-  it('never empties a key on a store without refresh support', async () => {
+  it('always sends the value when renewing a key if the store cannot refresh TTLs', async () => {
     const written: (string | undefined)[] = [];
     const legacyKeys = {
       set: (key: string, value: string | undefined, options: SetOptions) => {
@@ -288,7 +291,7 @@ describe('Presence', () => {
 });
 
 describe('Placements', () => {
-  it('places only an unplaced unit, and removes it only from its current machine', async () => {
+  it('places a unit only if it has no machine, and removes it only from its own', async () => {
     expect(await cluster.place('a.service', 'm1')).toBe(true);
     expect(await cluster.place('a.service', 'm2')).toBe(false);
     expect(await cluster.unplace('a.service', 'm2')).toBe(false);

@@ -63,7 +63,7 @@ it('evicts the oldest fields from a full table, as in RFC 7541, C.5', () => {
   expect(() => decodeHex(decoder, 'c2')).toThrow('no header field has index 66');
 });
 
-it('counts a change only for a block that modifies the table', () => {
+it('increments `changes` only when a block modifies the dynamic table', () => {
   const decoder = new HpackDecoder(generousLimits);
   const before = decoder.changes;
 
@@ -87,7 +87,7 @@ it.each([
   expect(() => decodeHex(new HpackDecoder(generousLimits), hex)).toThrow(message);
 });
 
-it('rejects repeated references to a large field that exceed the list limit', () => {
+it('rejects a block whose repeated table references exceed the header list limit', () => {
   const decoder = new HpackDecoder({ ...generousLimits, listBytesMax: 20_000 });
   const field = Buffer.concat([Buffer.from('400161', 'hex'), Buffer.from([0x7f, 0xa1, 0x1e])]);
   const block = Buffer.concat([field, Buffer.alloc(4_000, 'v'), Buffer.alloc(10, 0xbe)]);

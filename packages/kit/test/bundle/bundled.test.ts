@@ -58,7 +58,7 @@ test('runs the program from a valid code cache', () => {
 test('runs the program if V8 rejects the code cache', () => {
   writeFixture(
     'main.compiled',
-    encodeCodeCache(Buffer.from(program), Buffer.from('of another version')),
+    encodeCodeCache(Buffer.from(program), Buffer.from('invalid cache data')),
   );
   const bundle = loadBundle();
   expect(bundle?.script.cachedDataRejected).toBe(true);
@@ -97,7 +97,7 @@ test('runs the bundle in strict mode, like an ES module', () => {
   expect(programResult()).toBeUndefined();
 });
 
-test('gives a module its original location and supports dynamic imports', async () => {
+test('gives bundled code its original import.meta, and lets it use dynamic imports', async () => {
   writeFixture('lazy.mjs', 'export default 7;');
   const lines = [
     "const { url, dirname } = metaOfBundled('../lib/a.js');",

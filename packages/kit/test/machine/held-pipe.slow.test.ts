@@ -87,7 +87,7 @@ it.each(['0', '1', '2', '-1', 'x', '3.5', ''])('ignores %j as a pipe descriptor'
   expect(() => owner.ready()).not.toThrow();
 });
 
-it('throws with a remedy if the announced pipe does not exist', () => {
+it('throws an error with a hint if CORRAL_HELD_PIPE names a descriptor that is not open', () => {
   const connect = (): unknown => connectToOwner({ [heldPipeVariable]: '999' }, () => undefined);
 
   expect(connect).toThrow(HeldPipeError);

@@ -13,7 +13,7 @@ function makeTestDir(): string {
   return dir;
 }
 
-it('supports a socket path longer than the kernel limit, and reports ENOENT while it is missing', async () => {
+it('supports a socket path that is longer than the kernel limit', async () => {
   const dir = join(makeTestDir(), 'long'.repeat(30));
   const path = join(dir, 'socket');
   const callEcho = () => sendCall(path, () => ({ method: 'echo', params: { word: 'hello' } }));
@@ -83,7 +83,7 @@ it('responds to a caller that half-closes the connection after its call', async 
   expect(JSON.parse(response)).toEqual({ kind: 'result', result: 'here' });
 });
 
-it('sends neither the secret nor the call to a server that gives no proof', async () => {
+it('sends neither the secret nor the call to a server that ignores the challenge', async () => {
   const path = join(makeTestDir(), 'socket');
   const received: string[] = [];
   const impostor = createServer((socket) => {

@@ -11,13 +11,13 @@ it('uses the CORRAL_DIAL variable that the runtime sets', () => {
   expect(dialVariable).toBe('CORRAL_DIAL');
 });
 
-it('routes every other node of the cluster through the relay for that direction', () => {
+it('connects to other nodes through their relays', () => {
   const dial = createDialMap('7.2');
 
   expect(['127.7.0.1', '127.7.0.30'].map(dial)).toEqual(['127.7.2.1', '127.7.2.30']);
 });
 
-it('maps the addresses advertised to clients like the addresses of the nodes', () => {
+it('treats the client address of a node (127.C.250.D) like its normal address', () => {
   const dial = createDialMap('7.2');
 
   expect(['127.7.250.1', '127.7.250.2'].map(dial)).toEqual(['127.7.2.1', '127.7.0.2']);
@@ -30,7 +30,7 @@ it('leaves its own address, other clusters, relays and other hosts unchanged', (
   expect(untouched.map(dial)).toEqual(untouched);
 });
 
-it('derives the address of the local node', () => {
+it('derives the address of the local node from CORRAL_DIAL', () => {
   expect(parseNodeAddress('7.2')).toBe('127.7.0.2');
 });
 

@@ -11,7 +11,7 @@ it.each([
   expect(unbracketHost(new URL(`ws://${urlHost}:1`).hostname)).toBe(host);
 });
 
-it('sends only host names as SNI, and verifies the intended host instead of the dialed one', () => {
+it('checks the certificate against the intended host instead of the dialed address', () => {
   const certificate = { subject: {}, subjectaltname: 'DNS:a.example, IP Address:10.0.0.1' };
   const isAccepted = (host: string): boolean =>
     serverIdentityOptions(host).checkServerIdentity('dialled.example', certificate as never) ===

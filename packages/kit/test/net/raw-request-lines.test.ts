@@ -89,7 +89,7 @@ const expectedRequests: readonly RecordedRequest[] = [
 ];
 
 describe('non-ASCII bytes in request lines', () => {
-  it('encodes only the request lines, wherever the packets are split', async () => {
+  it('percent-encodes request lines but not headers or bodies, wherever the packets are split', async () => {
     const { server, requests } = createRecordingServer();
     const { length } = pipelinedRequests;
 

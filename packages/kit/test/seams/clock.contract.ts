@@ -81,7 +81,7 @@ export function describeClock(name: string, createClock: () => ClockUnderTest): 
       expect(callCount).toBe(0);
     });
 
-    it('repeats until canceled from inside the callback', async () => {
+    it('stops a repeating timer that is canceled from inside its callback', async () => {
       const { clock, until } = createClock();
       let callCount = 0;
 

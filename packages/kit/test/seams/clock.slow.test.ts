@@ -25,7 +25,7 @@ describeClock('ManualClock', () => {
   };
 });
 
-it('handles events that arrived while the process was blocked before firing an awake timer', async () => {
+it('fires an awake timer after the events that arrived while the process was blocked', async () => {
   const events: string[] = [];
 
   const timerFired = new Promise<void>((resolve) => {

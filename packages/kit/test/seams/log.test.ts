@@ -27,7 +27,7 @@ it('writes the time, level, message and fields as one line', () => {
   ]);
 });
 
-it('omits debug lines by default, and checks the level for each line', () => {
+it('omits debug lines by default, and allows enabling them at run time', () => {
   let debug = false;
   const { log: defaultLog, lines: defaultLines } = createLogger();
   const { log, lines } = createLogger((level) => level !== 'debug' || debug);
@@ -77,7 +77,7 @@ it('merges the fields of child loggers, and logs errors by their message', () =>
   expect(JSON.parse(lines[0]!)).toMatchObject({ node: 'n1', peer: 'b', error: 'x, y' });
 });
 
-it('returns the silent logger as its own child', () => {
+it('returns the same silent logger from child()', () => {
   const child = silentLogger.child({ a: 1 });
 
   expect(() => child.error('x', { a: 1n })).not.toThrow();

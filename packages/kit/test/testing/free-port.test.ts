@@ -36,7 +36,7 @@ it('returns distinct ports when several are requested', async () => {
   expect(Math.min(...ports)).toBeGreaterThan(0);
 });
 
-it('does not give the number of this process to another process', async () => {
+it('keeps the unique process number reserved, so that no other process can claim it', async () => {
   const number = await uniqueProcessNumber();
 
   const next = (await claimPortBlock(10_000, number)) / 100 - 100;

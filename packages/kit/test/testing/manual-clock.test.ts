@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { ManualClock } from '../../src/testing/manual-clock.js';
 
-it('sets now() to the due time of each timer while it runs', async () => {
+it('reports the due time of a timer as now() inside its callback', async () => {
   const clock = new ManualClock();
   const firedAt: number[] = [];
   clock.setTimer(70, () => firedAt.push(clock.now()));

@@ -5,6 +5,6 @@ it.each([
   ['hostnam', 'hostname'],
   ['discvoery', 'discovery'],
   ['units', undefined],
-])('maps the mistyped name %s to the suggestion %s', (input, suggestion) => {
+])('given the mistyped name %s, suggests %s', (input, suggestion) => {
   expect(nearestName(input, ['users', 'hostname', 'discovery'])).toBe(suggestion);
 });

@@ -188,7 +188,7 @@ describe.runIf(hasOpenssl)('TlsFiles', () => {
     expect(log.lines.at(-1)?.message).toBe('the certificate has expired; clients will reject it');
   });
 
-  it('reloads a file at the next check after it is replaced by a rename, and not otherwise', async () => {
+  it('reloads a file that was replaced by a rename, but not an unchanged file', async () => {
     const clock = new ManualClock();
     const caFile = writeFixture('served.crt', 'x');
     renameSync(ca.issue('first').cert, caFile);

@@ -30,7 +30,7 @@ it('runs immediately, then periodically, and soon after wake()', async () => {
   expect(clock.pendingTimers).toBe(0);
 });
 
-it('runs again after a wake() during a failing round, and logs the failure', async () => {
+it('runs again if wake() is called during a round that fails', async () => {
   const startTimes: number[] = [];
   const { task, clock, log } = startTask(async (roundClock) => {
     startTimes.push(roundClock.now());
@@ -99,7 +99,7 @@ describe('with a cooldown', () => {
     expect(await recordStartTimes({ durationMs: 100, wakeAtMs: [5_000] })).toEqual([0, 5_050]);
   });
 
-  it('caps the cooldown after a very long round, and skips it after a failure', async () => {
+  it('caps the cooldown at 1 second, and skips it after a failed round', async () => {
     expect(await recordStartTimes({ durationMs: 4_000, wakeAtMs: [50] })).toEqual([0, 5_000]);
     expect(await recordStartTimes({ durationMs: 4_000, wakeAtMs: [50], isFailing: true })).toEqual([
       0, 4_050,

@@ -311,7 +311,7 @@ export class PeerConnection {
     if (response.reason === 'removed') onRemoved();
     if (this.#lastLoggedReason !== response.message) {
       this.#lastLoggedReason = response.message;
-      logger.warn('a peer refused the connection', { peer: id, reason: response.message });
+      logger.warn('a peer rejected the handshake', { peer: id, reason: response.message });
     }
   }
 

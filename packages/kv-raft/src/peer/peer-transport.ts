@@ -414,7 +414,7 @@ export class PeerTransport implements Transport {
     if (now - this.#lastRejectionLoggedAt < 60_000) return;
     this.#lastRejectionLoggedAt = now;
     const { logger } = this.#options;
-    logger.warn('refused a peer', { from: hello.from, reason: rejection.message });
+    logger.warn('rejected a peer', { from: hello.from, reason: rejection.message });
   }
 }
 

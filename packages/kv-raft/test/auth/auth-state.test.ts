@@ -52,7 +52,7 @@ describe('AuthState', () => {
   });
 
   it.each(['', 'x', '7', 'null', '[]', '{"roles":7,"password":{}}', '{"permissions":{"kv":3}}'])(
-    'reads the malformed value %j as a user who cannot log in, or a role without permissions',
+    'treats the malformed stored value %j as having no password and no permissions',
     (value) => {
       const state = createState({ '/2/users/u': value, '/2/roles/r': value });
 

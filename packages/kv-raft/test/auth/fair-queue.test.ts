@@ -15,7 +15,7 @@ describe('FairQueue', () => {
     expect(drain(queue)).toEqual(['a1', 'b1', 'c1', 'a2', 'b2', 'a3']);
   });
 
-  it("shares an address's turns among its users", () => {
+  it('serves addresses round-robin, and users round-robin within each address', () => {
     const queue = new FairQueue<string>(10);
     for (const job of ['ax1', 'ax2', 'ay1', 'az1', 'bx1'])
       queue.add([job.charAt(0), job.charAt(1)], job);
@@ -23,7 +23,7 @@ describe('FairQueue', () => {
     expect(drain(queue)).toEqual(['ax1', 'bx1', 'ay1', 'az1', 'ax2']);
   });
 
-  it('evicts a job of the heaviest requester when it is full', () => {
+  it('evicts a job of the requester with the most jobs when it is full', () => {
     const queue = new FairQueue<string>(3);
     for (const job of ['a1', 'a2', 'a3']) queue.add(['a'], job);
 

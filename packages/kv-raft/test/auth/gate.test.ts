@@ -71,7 +71,7 @@ describe('Gate', () => {
     ['an unknown user', basicAuth('none', 'pw'), '/g', 'refused'],
     ['an unknown user named like an Object method', basicAuth('constructor', 'x'), '/g', 'refused'],
     ['a malformed header', 'Basic ?', '/g', 'refused'],
-  ])('decides correctly for %s', async (_label, header, key, expected) => {
+  ])('allows or rejects %s according to the roles', async (_label, header, key, expected) => {
     const { gate } = createFixture();
 
     expect(await gate.mayAccess(header, readAccess(key))).toBe(expected);
@@ -84,7 +84,7 @@ describe('Gate', () => {
     [undefined, 'refused'],
     ['', 'refused'],
     ['Bearer x', 'refused'],
-  ])('checks the header %j for root: %s', async (header, expected) => {
+  ])('decides whether the header %j has root access: %s', async (header, expected) => {
     const { gate } = createFixture();
 
     expect(await gate.isRoot(header)).toBe(expected);
@@ -152,7 +152,7 @@ describe('Gate', () => {
     expect(await decision).toBe('allowed');
   });
 
-  it('uses the roles as they are after the verification', async () => {
+  it("uses the user's latest roles if they change during password verification", async () => {
     const { gate, backend, hasher } = createFixture();
     hasher.hold();
     const stillCovered = gate.mayAccess(basicAuth('bob', 'pw'), readAccess('/b'));

@@ -9,7 +9,7 @@ function createHasher(): BcryptHasher {
 }
 
 describe('BcryptHasher', () => {
-  it('creates salted hashes of cost 10 that it can verify', async () => {
+  it('creates verifiable hashes with cost 10 and a new salt each time', async () => {
     const bcrypt = createHasher();
 
     const first = (await bcrypt.hash('pw')) ?? '';
@@ -59,7 +59,7 @@ describe('BcryptHasher', () => {
     expect(iterations).toBeGreaterThan(100);
   });
 
-  it('rejects jobs beyond 64 pending ones', async () => {
+  it('rejects new jobs while 64 are pending', async () => {
     const bcrypt = createHasher();
 
     const jobs = Array.from({ length: 66 }, () => bcrypt.hashLike('x', 'no hash, no work'));

@@ -56,7 +56,7 @@ describe('Passwords', () => {
     expect(hasher.passwords).toEqual(['pw', 'pw']);
   });
 
-  it('does not cache a password that was verified while users changed', async () => {
+  it('does not cache a password if the auth data changed during its verification', async () => {
     const { hasher, passwords, bumpRevision } = createFixture();
     hasher.hold();
     const running = passwords.verify(bob, fakeHash('pw'));
@@ -93,7 +93,7 @@ describe('Passwords', () => {
     expect(hasher.passwords).toEqual(['pw']);
   });
 
-  it('runs bcrypt for a nonexistent user too, and always fails', async () => {
+  it('runs bcrypt even for a nonexistent user, and rejects the password', async () => {
     const { hasher, passwords } = createFixture();
 
     const verdict = await passwords.verify({ name: 'none', password: '.' }, undefined);
@@ -152,7 +152,7 @@ describe('Passwords', () => {
     expect([verdicts.at(-1), later]).toEqual(['right', 'right']);
   });
 
-  it('serves another address before a flood has been worked off', async () => {
+  it('verifies a password from another address without waiting for a flood of guesses', async () => {
     const { hasher, passwords } = createFixture();
     hasher.hold();
     const flood = Array.from({ length: 100 }, (_, i) => {

@@ -74,9 +74,12 @@ describe('a pattern', () => {
     ['DELETE', '/a', '/a', recursively, false],
     ['DELETE', '/a', '/a', nonRecursive, true],
     ['POST', '/a', '/a', nonRecursive, true],
-  ] as const)('permits %s with %j on %j %j: %s', (method, pattern, key, recursion, expected) => {
-    expect(permits(writerRole(pattern), { method, key, ...recursion })).toBe(expected);
-  });
+  ] as const)(
+    'decides on a %s request with the pattern %j and the key %j (%j): %s',
+    (method, pattern, key, recursion, expected) => {
+      expect(permits(writerRole(pattern), { method, key, ...recursion })).toBe(expected);
+    },
+  );
 });
 
 describe('a role', () => {

@@ -118,7 +118,7 @@ describe('backUp', () => {
     expect(await readFilesAsHex(disk, walDir, snapDir)).toEqual(before);
   });
 
-  it('omits a partial write and does not disturb a running member', async () => {
+  it('backs up a running member in the middle of a write without disturbing it', async () => {
     const { disk, storage } = await openNewStorage({
       entries: entries(1, 3, 1),
       hardState: makeHardState(1, 3),
@@ -194,7 +194,7 @@ describe('backUp errors', () => {
     expect(await realDiskFs.list(to.dataDir)).toEqual(['member']);
   });
 
-  it('rejects a source without a member, and names the flag to use', async () => {
+  it('rejects a source directory that has no member, with a hint about --data-dir', async () => {
     const dir = createTestDir();
     const to = { dataDir: join(dir, 'to') };
 

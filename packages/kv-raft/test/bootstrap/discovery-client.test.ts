@@ -129,7 +129,7 @@ describe('discovery requests', () => {
     expect(service.requests[0]).toMatch(/^GET \/T\/_config\/size\?/);
   });
 
-  it('deletes its registration if another member takes the last slot first', async () => {
+  it('deletes its registration if another member fills the cluster first', async () => {
     await using directory = await temporaryDirectory();
     const registrations: Registration[] = [otherMember];
     await using service = await startFakeHttp((request) => {
@@ -240,7 +240,7 @@ describe('discovery against a real store', () => {
     return `${url}/v2/keys/tokens/T`;
   }
 
-  it('forms the cluster from the first members and keeps no key for an extra one', async () => {
+  it('forms the cluster from the first members, and does not register a later one', async () => {
     await using store = await startSingleMember();
     await using directory = await temporaryDirectory();
     const url = await createToken(store.url, 2);
@@ -293,7 +293,7 @@ describe('discovery against a real store', () => {
     ]);
   });
 
-  it('lets a proxy read the token without registering', async () => {
+  it('lets a proxy discover the members without registering itself', async () => {
     await using store = await startSingleMember();
     await using directory = await temporaryDirectory();
     const url = await createToken(store.url, 1);

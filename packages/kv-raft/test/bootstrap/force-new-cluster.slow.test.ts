@@ -20,7 +20,7 @@ function waitFor<T>(description: string, check: () => Promise<T | undefined>): P
 }
 
 describe('-force-new-cluster on one of three members', () => {
-  it('keeps data and IDs, accepts writes, and rejects former members as removed', async () => {
+  it('continues alone with its data and IDs, and treats the other members as removed', async () => {
     await using directory = await temporaryDirectory();
     const [a, b, c] = await planCluster(directory.path, ['a', 'b', 'c']);
     const cluster = await Promise.all([a!, b!, c!].map(({ args }) => startFromArgs(args)));
@@ -118,7 +118,7 @@ function describeChanges(entries: readonly Entry[]): string[] {
 }
 
 describe('forced membership changes', () => {
-  it('removes the other members in numeric ID order, after the uncommitted entries', () => {
+  it('appends removals of the other members to the log, in numeric ID order', () => {
     const writeEntry: Entry = {
       index: 4,
       term: 3,
@@ -140,7 +140,7 @@ describe('forced membership changes', () => {
     expect(state.hardState).toEqual({ term: 4, vote: undefined, commit: 6 });
   });
 
-  it('accounts for the members in the snapshot and the changes after it', () => {
+  it('removes the members listed in the snapshot or added after it', () => {
     const meta = { index: 7, term: 2, voters: ['a', 'b', 'c'] };
     const entries = [
       membershipEntry(6, 'add', 'gone'),
@@ -156,7 +156,7 @@ describe('forced membership changes', () => {
     expect(describeChanges(appended)).toEqual(['11/4 remove c', '12/4 remove d']);
   });
 
-  it('adds the local member with etcd’s default URLs if it is missing, as after a backup', () => {
+  it('adds the local member with etcd’s default URLs when restoring a backup', () => {
     const { appended } = toSingleMemberState(
       recoveredState({ entries: [membershipEntry(1, 'add', 'x')] }),
     );
@@ -169,7 +169,7 @@ describe('forced membership changes', () => {
     ]);
   });
 
-  it('adds the local member if it was announced but is not yet a voter', () => {
+  it('makes the local member a voter if it was added but never connected', () => {
     const entries = [membershipEntry(1, 'add', 'x'), membershipEntry(2, 'update', 'a')];
 
     const { appended } = toSingleMemberState(recoveredState({ entries }));
@@ -188,7 +188,7 @@ describe('forced membership changes', () => {
     expect(describeChanges(appended)).toEqual(['10/4 add a', '11/4 remove c']);
   });
 
-  it('removes a member that was announced before the snapshot', async () => {
+  it('removes a member that the snapshot lists but that never became a voter', async () => {
     const applier = new Applier(noopListener);
     for (const entry of [membershipEntry(1, 'add', 'a'), membershipEntry(2, 'update', 'x')])
       applier.apply(entry);
@@ -201,7 +201,7 @@ describe('forced membership changes', () => {
     expect(describeChanges(state.entries)).toEqual(['3/4 remove x']);
   });
 
-  it('appends nothing for a sole member, and commits its entire log', () => {
+  it('commits the entire log and appends nothing if there are no other members', () => {
     const entries = [membershipEntry(1, 'add', 'a'), membershipEntry(2, 'update', 'a')];
 
     const { state, appended } = toSingleMemberState(

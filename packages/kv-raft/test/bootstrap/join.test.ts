@@ -138,8 +138,8 @@ describe('joining a running cluster', () => {
   });
 });
 
-describe('bootstrapping a member whose ID its peers already know', () => {
-  it('fails with E_BOOTSTRAPPED_BEFORE if the member has published its attributes', async () => {
+describe('checking whether a member of a new cluster has run before', () => {
+  it('fails with E_BOOTSTRAPPED_BEFORE if a peer already knows its client URLs', async () => {
     let localId = '';
     await using existingPeer = await startFakePeer((url) => [
       memberJson('1', url),
@@ -162,7 +162,7 @@ describe('bootstrapping a member whose ID its peers already know', () => {
     });
   });
 
-  it('succeeds if the member never published its attributes, or if no peer responds', async () => {
+  it('succeeds if no peer knows its client URLs, or if no peer responds', async () => {
     let localId = '';
     await using existingPeer = await startFakePeer((url) => [
       memberJson('1', url),

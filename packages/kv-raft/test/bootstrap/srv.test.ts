@@ -54,7 +54,7 @@ function resolveCluster(
   });
 }
 
-describe('srvCluster', () => {
+describe('discoverClusterBySrv', () => {
   it('selects one of several clusters in a domain by its service name suffix', async () => {
     const records = {
       '_etcd-server._tcp.example.com': [target('n1.example.com.')],
@@ -66,7 +66,7 @@ describe('srvCluster', () => {
     expect([...cluster]).toEqual([['me', ['http://n2.example.com:2380']]]);
   });
 
-  it('names the target at the local address after this member, and numbers the others', async () => {
+  it('gives the local member’s record its name, and numbers the other records', async () => {
     const records = {
       '_etcd-server._tcp.example.com': [
         target('n1.example.com.'),
@@ -84,7 +84,7 @@ describe('srvCluster', () => {
     ]);
   });
 
-  it('combines the https and http services', async () => {
+  it('combines the records of the https and http services', async () => {
     const records = {
       '_etcd-server-ssl._tcp.example.com': [target('n1.example.com'), target('v6.example.com', 7)],
       '_etcd-server._tcp.example.com': [target('n2.example.com')],
@@ -153,7 +153,7 @@ describe('srvCluster', () => {
   });
 });
 
-describe('sameAddresses', () => {
+describe('resolveToSameAddresses', () => {
   it.each([
     [['http://n1.example.com:1'], ['http://10.0.0.1:1'], true],
     [
@@ -251,7 +251,7 @@ describe('-discovery-srv', () => {
     });
   });
 
-  it('gives a proxy the peer URLs even if it has no record itself', async () => {
+  it('finds the peers for a proxy that has no SRV record itself', async () => {
     await using directory = await temporaryDirectory();
     const args = ['-proxy', 'on', '-data-dir', directory.path, '-discovery-srv', 'example.com'];
     const advertiseArgs = ['-initial-advertise-peer-urls', 'http://10.9.9.9:1'];

@@ -62,7 +62,7 @@ describe('configuration file', () => {
     expect(warnings.filter((warning) => warning.includes('Did you mean'))).toHaveLength(100);
   });
 
-  it('ignores certificates outside their section, so an https URL is rejected', () => {
+  it('does not apply cert-file and key-file outside their section', () => {
     const file = load('cert-file: /c\nkey-file: /k\nlisten-client-urls: https://127.0.0.1:1');
 
     expect(file.warnings).toEqual([

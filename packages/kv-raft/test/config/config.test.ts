@@ -137,7 +137,7 @@ describe('command line', () => {
     });
   });
 
-  it('overrides an environment variable, and warns that it is unused', () => {
+  it('prefers a flag to its environment variable, with a warning', () => {
     const result = parseConfig(['-name', 'line'], { ETCD_NAME: 'variable' });
 
     expect(result.name).toBe('line');
@@ -290,7 +290,7 @@ describe('command line', () => {
 });
 
 describe('etcd 0.4 flags', () => {
-  it('maps them to their successors, and listens on the advertised ports', () => {
+  it('maps -addr and -peer-addr to the advertise and listen URLs', () => {
     const args = ['-addr', '10.0.0.1:4001', '-peer-addr', '10.0.0.1:7001'];
 
     const result = parseConfig(args);
@@ -325,7 +325,7 @@ describe('etcd 0.4 flags', () => {
     });
   });
 
-  it('reads them from environment variables too', () => {
+  it('reads the legacy flags from environment variables too', () => {
     const result = parseConfig([], { ETCD_ADDR: '10.0.0.1:4001' });
 
     expect(result.advertiseClientUrls).toEqual(['http://10.0.0.1:4001']);
@@ -348,7 +348,7 @@ describe('etcd 0.4 flags', () => {
 });
 
 describe('defaults', () => {
-  it('matches etcd 2.3.8, with the member’s name in the initial cluster', () => {
+  it('uses the defaults of etcd 2.3.8', () => {
     const result = parseConfig(['-name', 'n1']);
 
     const defaultPeerUrls = ['http://localhost:2380', 'http://localhost:7001'];
@@ -369,7 +369,7 @@ describe('defaults', () => {
     expect([...result.initialCluster]).toEqual([['n1', defaultPeerUrls]]);
   });
 
-  it('does not require advertised client URLs with discovery and the proxy fallback', () => {
+  it('does not require -advertise-client-urls if discovery can fall back to a proxy', () => {
     const args = ['-discovery=http://d/T', '-listen-client-urls=http://a:1'];
 
     expect(parseConfig(args).advertiseClientUrlsGiven).toBe(false);

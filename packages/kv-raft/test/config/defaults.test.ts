@@ -29,7 +29,7 @@ it('configures etcd2 --defaults=3.6 like etcd, except for v2, CORS and systemd r
   });
 });
 
-it('keeps the 2.3 defaults for etcd2 without --defaults, and lets a flag override either set', () => {
+it('uses the 2.3 defaults unless --defaults or an explicit flag overrides them', () => {
   const lenient = { strictReconfigCheck: false, servesAlone: true };
 
   expect(parseConfig(etcd2)).toMatchObject(lenient);

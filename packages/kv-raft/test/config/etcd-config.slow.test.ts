@@ -112,7 +112,7 @@ describe('etcd flags', () => {
     ]);
   });
 
-  it('accepts the flags that kubeadm passes to 3.6, and names the feature gate that has no effect', () => {
+  it('accepts kubeadm’s flags for etcd 3.6, with a notice about the unused feature gate', () => {
     const args = [
       '--feature-gates=InitialCorruptCheck=true',
       '--watch-progress-notify-interval=5s',
@@ -276,7 +276,7 @@ describe('configuration file', () => {
     );
   });
 
-  it('ignores other flags and logs a notice', () => {
+  it('ignores command-line flags when a file is used, and logs a notice', () => {
     const result = parseConfig(['--name=flag', '--max-wals=1'], fileContent);
 
     expect(result).toMatchObject({ name: 'n1', maxWals: 5 });
@@ -285,7 +285,7 @@ describe('configuration file', () => {
     ]);
   });
 
-  it('takes its path from a flag or a variable, and is not read for --version', () => {
+  it('is named by --config-file or ETCD_CONFIG_FILE, and is ignored with --version', () => {
     const variables = { ETCD_CONFIG_FILE: 'b' };
 
     expect(findConfigFile(etcd, ['--config-file', 'a'], variables)).toBe('a');

@@ -60,7 +60,7 @@ describe('etcd command line validation', () => {
   });
 
   it.each(['x', ''])(
-    'rejects a flag whose variable is also set (to "%s"), while etcd2 uses the flag',
+    'rejects a flag whose environment variable is also set (to "%s"), unlike etcd2',
     (value) => {
       const result = readConfig(['--name=y'], { ETCD_NAME: value }, etcd);
 

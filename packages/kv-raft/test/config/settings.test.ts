@@ -48,7 +48,7 @@ describe('a single setting', () => {
     expect(checkSetting(name, value, 'corral')).toMatchObject(expected);
   });
 
-  it('classifies etcd’s flags as effective and Corral’s as ineffective for a real etcd', () => {
+  it('reports that a real etcd honors its own flags but ignores Corral’s', () => {
     expect(checkSetting('backend-batch-limit', '5', 'etcd')).toEqual({ kind: 'counts' });
     expect(checkSetting('watch-history', '5000', 'etcd')).toMatchObject({ kind: 'idle' });
   });
@@ -60,7 +60,7 @@ describe('a single setting', () => {
     },
   );
 
-  it('keeps the former name of a renamed flag, which older etcd versions know', () => {
+  it('does not translate the old name of a renamed flag, which older etcd versions need', () => {
     expect(resolveSettingName('ETCD_EXPERIMENTAL_MEMORY_MLOCK')).toBe('experimental-memory-mlock');
   });
 

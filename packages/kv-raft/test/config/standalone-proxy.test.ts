@@ -4,7 +4,7 @@ import { etcdProxyProgram } from '@corral/proxy';
 import { expect, it } from 'vitest';
 import { etcd2 } from '../../src/config/flags.js';
 
-it('gives etcd-proxy a subset of etcd2’s flags, with the same defaults except for two', () => {
+it('gives etcd-proxy only flags that etcd2 has, with matching types and defaults', () => {
   const etcd2Flags = new Map(etcd2.flags.map((flag) => [flag.name, flag]));
 
   const unknownFlags = etcdProxyProgram.flags.filter(({ name }) => !etcd2Flags.has(name));

@@ -55,7 +55,7 @@ describe.each(sides)('$side TLS flags', ({ side, prefix, variable, field }) => {
     });
   });
 
-  it('requires client certificates with the deprecated ca-file, but not with trusted-ca-file alone', () => {
+  it('requires client certificates if ca-file is set, but not if only trusted-ca-file is', () => {
     const trusted = parseConfig([...keyPairArgs, `-${prefix}trusted-ca-file=/t`]);
     const deprecated = parseConfig([
       ...keyPairArgs,

@@ -39,7 +39,7 @@ describe('locking a data directory', () => {
     );
   });
 
-  it('grants a killed holder’s directory to exactly one of ten concurrent processes', async () => {
+  it('lets exactly one of ten competing processes take over from a killed holder', async () => {
     for (let round = 0; round < 20; round += 1) {
       const dataDir = createTestDir();
       await createStaleLock(dataDir, `round${round}`);
@@ -53,7 +53,7 @@ describe('locking a data directory', () => {
     }
   });
 
-  it('succeeds if another process was killed during a takeover', async () => {
+  it('succeeds if another process was killed while taking over a stale lock', async () => {
     const dataDir = createTestDir();
     const marker = await createStaleLock(dataDir);
     symlinkSync('.corral-lock.8.1.second.socket', join(dataDir, `${marker}.next`));
@@ -64,7 +64,7 @@ describe('locking a data directory', () => {
     expect(readdirSync(dataDir)).toEqual([]);
   });
 
-  it('uses a socket marker even if the path is too long for a socket address', async () => {
+  it('locks with a Unix socket even if the path is too long for a socket address', async () => {
     const dataDir = join(createTestDir(), 'long'.repeat(30), 'name'.repeat(30));
     const first = await acquire(dataDir);
 
@@ -75,7 +75,7 @@ describe('locking a data directory', () => {
     expect(readdirSync(dataDir)).toEqual([]);
   });
 
-  it('keeps a directory with a long path open only while its socket needs it', async () => {
+  it('does not leak the file descriptor that shortens a long socket path', async () => {
     const dataDir = join(createTestDir(), 'long'.repeat(30));
     const openFds = new Set<number>();
     replaceBuiltin(fs, 'openSync', (original) => (...args) => {
@@ -98,7 +98,7 @@ describe('locking a data directory', () => {
     expect(openFds.size).toBe(0);
   });
 
-  it('fails `confirm` once another process has taken over the WAL directory', async () => {
+  it('detects that another process has taken over the lock on the WAL directory', async () => {
     disableSockets();
     const [firstDir, secondDir, walDir] = [createTestDir(), createTestDir(), createTestDir()];
     const paused = await acquire(firstDir, { walDir });
@@ -111,7 +111,7 @@ describe('locking a data directory', () => {
     );
   });
 
-  it('rejects a WAL directory that another member uses, and releases the data directory', async () => {
+  it('rejects a WAL directory that another member uses, without keeping any lock', async () => {
     const [firstDir, secondDir, walDir] = [createTestDir(), createTestDir(), createTestDir()];
     await acquire(firstDir, { walDir });
 
@@ -123,7 +123,7 @@ describe('locking a data directory', () => {
 });
 
 describe('compatibility with older versions that only know the PID lock', () => {
-  it('excludes an older member, and is excluded by one', async () => {
+  it('never lets an older and a newer member hold the lock at the same time', async () => {
     const dataDir = createTestDir();
     const legacyLock = lockDirectory(dataDir, process.pid);
 

@@ -78,7 +78,7 @@ async function startMember(
   };
 }
 
-it('restarts a killed member by freeing its stale liveness marker and the reserve', async () => {
+it('restarts a killed member on a full disk by deleting its stale marker and reserve files', async () => {
   const dataDir = createKilledMemberDir();
   limitFileCount(dataDir);
 
@@ -90,21 +90,24 @@ it('restarts a killed member by freeing its stale liveness marker and the reserv
 it.each([
   ['killed', []],
   ['stopped', ['.corral-lock.holder', markerName]],
-])('waits for space if a %s member has no reserve', async (_scenario, missing) => {
-  const dataDir = createKilledMemberDir();
-  for (const name of [join('member', 'reserve'), ...missing]) rmSync(join(dataDir, name));
-  const quota = limitFileCount(dataDir);
-  let polls = 0;
+])(
+  'waits for disk space if a %s member has no reserve file to delete',
+  async (_scenario, missing) => {
+    const dataDir = createKilledMemberDir();
+    for (const name of [join('member', 'reserve'), ...missing]) rmSync(join(dataDir, name));
+    const quota = limitFileCount(dataDir);
+    let polls = 0;
 
-  const { warningCount, retryCount } = await startMember(dataDir, (warningsSoFar) => {
-    quota.filesMax = (polls += warningsSoFar) < 20 ? 1 : Infinity;
-  });
+    const { warningCount, retryCount } = await startMember(dataDir, (warningsSoFar) => {
+      quota.filesMax = (polls += warningsSoFar) < 20 ? 1 : Infinity;
+    });
 
-  expect(warningCount).toBe(1);
-  expect(retryCount).toBeGreaterThan(0);
-});
+    expect(warningCount).toBe(1);
+    expect(retryCount).toBeGreaterThan(0);
+  },
+);
 
-it('does not remove the liveness marker of a live member', async () => {
+it('does not free space by deleting the liveness marker of a running member', async () => {
   const dataDir = createKilledMemberDir();
   limitFileCount(dataDir);
   let mtime = 0;
@@ -126,7 +129,7 @@ it('rejects a new member when the disk is full', async () => {
   );
 });
 
-it('rejects an existing member on any error other than a full disk', async () => {
+it('fails instead of waiting if the error is not a full disk', async () => {
   const dataDir = createKilledMemberDir();
   replaceBuiltin(fs, 'symlinkSync', () => (_target, path) => {
     throw systemError('EIO', { kind: 'create', path: String(path) });

@@ -38,11 +38,11 @@ function claimPath(dir: string): string {
 
 const inUseMessage = (pid: number): string => `in use by process ${pid}.`;
 
-describe('a holder that relies on heartbeats', () => {
+describe('a lock holder that proves it is alive with heartbeats', () => {
   it.each([
-    ['on its next write, before any timer fires', 0],
-    ['on its next heartbeat', 2_000],
-  ])('detects a takeover during a pause %s', async (_scenario, ms) => {
+    ['before its next write', 0],
+    ['at its next heartbeat', 2_000],
+  ])('notices %s that it lost the lock while paused', async (_scenario, ms) => {
     disableSockets();
     const dir = createTestDir();
     const paused = await startClaimant(dir);
@@ -64,7 +64,7 @@ describe('a holder that relies on heartbeats', () => {
     successor.claim.confirm();
   });
 
-  it('keeps its claim while it is alive, even if some heartbeats fail', async () => {
+  it('keeps the lock while it is alive, even if some heartbeats fail', async () => {
     disableSockets();
     const dir = createTestDir();
     const first = await startClaimant(dir);
@@ -80,7 +80,7 @@ describe('a holder that relies on heartbeats', () => {
     await expect(second).rejects.toThrow(inUseMessage(7));
   });
 
-  it('does not treat an unreadable claim as lost, and stops checking after release', async () => {
+  it('does not report the lock as lost after a read error, or after releasing it', async () => {
     disableSockets();
     const dir = createTestDir();
     const first = await startClaimant(dir);
@@ -102,7 +102,7 @@ describe('a holder that relies on heartbeats', () => {
   });
 });
 
-it('does not monitor the claim of a holder that has a socket marker', async () => {
+it('never rechecks the lock if its holder proves liveness with a socket', async () => {
   const dir = createTestDir();
   const { claim, clock, lostErrors } = await startClaimant(dir);
   rmSync(claimPath(dir));
@@ -113,7 +113,7 @@ it('does not monitor the claim of a holder that has a socket marker', async () =
   expect(lostErrors).toEqual([]);
 });
 
-describe('a directory whose holder was killed', () => {
+describe('a directory whose lock holder was killed', () => {
   it('is rejected as in use while another process is taking it over', async () => {
     const dir = createTestDir();
     const successor = await startClaimant(dir, 8);
@@ -141,7 +141,7 @@ describe('a directory whose holder was killed', () => {
     await expect(startClaimant(dir)).rejects.toThrow(inUseMessage(8));
   });
 
-  it('can be claimed while others concurrently remove the dead holder’s files', async () => {
+  it('can be locked while other processes are removing the dead holder’s files', async () => {
     const dir = createTestDir();
     await createStaleLock(dir);
     replaceBuiltin(fs, 'rmSync', (remove) => (path, options) => {
@@ -154,7 +154,7 @@ describe('a directory whose holder was killed', () => {
     expect(readdirSync(dir)).toEqual([]);
   });
 
-  it('can be claimed if the old claim disappears before it is read', async () => {
+  it('can be locked if the stale lock file disappears before it is read', async () => {
     const dir = createTestDir();
     await createStaleLock(dir);
     replaceBuiltin(fs, 'readlinkSync', (read) => {
@@ -183,7 +183,7 @@ describe('a file system without symlinks', () => {
     },
   );
 
-  it('treats a claim file that a crash left empty as free', async () => {
+  it('takes over a lock file that a crash left empty', async () => {
     const dir = createTestDir();
     writeFileSync(claimPath(dir), '');
 
@@ -192,7 +192,7 @@ describe('a file system without symlinks', () => {
 });
 
 it.each([['symlinkSync'], ['readlinkSync'], ['symlinkSync', 'writeFileSync']] as const)(
-  'fails to claim a directory, and leaves no files behind, when %s fails',
+  'fails to lock a directory, and leaves no files behind, when %s fails',
   async (...calls) => {
     const dir = createTestDir();
     if (calls[0] === 'readlinkSync') await createStaleLock(dir);
@@ -208,14 +208,17 @@ it.each([['symlinkSync'], ['readlinkSync'], ['symlinkSync', 'writeFileSync']] as
 it.each([
   [0xef53, 'socket', 'one machine'],
   [0x6969, 'beats', 'several machines'],
-])('on file system type %i, creates a .%s marker, which works across %s', async (type, suffix) => {
-  const dir = createTestDir();
-  replaceBuiltin(fs, 'statfsSync', () => (() => ({ type })) as never);
+])(
+  'on file system type %i, proves liveness with a .%s file, which works on %s',
+  async (type, suffix) => {
+    const dir = createTestDir();
+    replaceBuiltin(fs, 'statfsSync', () => (() => ({ type })) as never);
 
-  await startClaimant(dir);
+    await startClaimant(dir);
 
-  expect(readdirSync(dir).some((name) => name.endsWith(`.${suffix}`))).toBe(true);
-});
+    expect(readdirSync(dir).some((name) => name.endsWith(`.${suffix}`))).toBe(true);
+  },
+);
 
 it.each([
   ['in this container', 'pid:[41]', 'process 7.'],

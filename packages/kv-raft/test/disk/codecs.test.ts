@@ -88,7 +88,7 @@ describe('entry blocks', () => {
     expect(encodeEntries(logEntries)).toEqual(first);
   });
 
-  it('encodes the same entries only once, for the log and all peers', () => {
+  it('returns the cached block when the same entries are encoded again', () => {
     const logEntries = entries(1, 5, 1);
 
     expect(encodeEntries(logEntries)).toBe(encodeEntries(logEntries));
@@ -143,7 +143,7 @@ describe('entry blocks', () => {
     ).toBe('E_ENTRY_BLOCK');
   });
 
-  it('rejects a truncated block, and throws only E_ENTRY_BLOCK for a modified one', () => {
+  it('fails only with E_ENTRY_BLOCK on a truncated or corrupted block', () => {
     fc.assert(
       fc.property(block, fc.nat(), fc.nat({ max: 255 }), (logEntries, offset, byte) => {
         const bytes = Buffer.from(encodeEntries(logEntries));
@@ -243,7 +243,7 @@ describe('request encoding', () => {
     ]);
   });
 
-  it('wraps a command for the v3 state machine', () => {
+  it('round-trips a v3 command, and rejects it as a v2 request', () => {
     const command = { type: 7, bytes: Buffer.alloc(50) };
     const bytes = encodeRequest({ session: 1, sequence: 2, low: 1 }, { kind: 'v3', ...command });
 

@@ -70,13 +70,13 @@ async function runScript(disk: MemoryDisk, run: Run): Promise<void> {
     () => save(storage, [], hardState),
   );
   await step(
-    () => (snapshotContent = 'own'),
-    () => saveSnapshot(storage, { index: 6, term: 2 }, 'own'),
+    () => (snapshotContent = 'local'),
+    () => saveSnapshot(storage, { index: 6, term: 2 }, 'local'),
   );
   await append(12, 14, 3, longValue);
   await step(
-    () => (snapshotContent = 'own again'),
-    () => saveSnapshot(storage, { index: 13, term: 3 }, 'own again'),
+    () => (snapshotContent = 'local again'),
+    () => saveSnapshot(storage, { index: 13, term: 3 }, 'local again'),
   );
   const meta = { index: 40, term: 4, voters: ['a1'] };
   const snapshotWriter = await storage.createSnapshot(meta);
@@ -140,11 +140,11 @@ async function checkRecovery(disk: MemoryDisk, run: Run, label: string): Promise
   );
 
   const nextIndex = (recovered.entries.at(-1)?.index ?? recovered.snapshot?.meta.index ?? 0) + 1;
-  await save(storage, [[entry(nextIndex, 9, 'goes on')]], makeHardState(9));
+  await save(storage, [[entry(nextIndex, 9, 'resumed')]], makeHardState(9));
   const reopened = await openStorage(disk.crash({ kind: 'power' }), lowRetention);
   expect(formatEntries(reopened.recovered.entries), label).toEqual([
     ...formatEntries(recovered.entries),
-    `${nextIndex}.9 goes on`,
+    `${nextIndex}.9 resumed`,
   ]);
 }
 

@@ -38,7 +38,7 @@ describe('data directory', () => {
     expect(log.lines).toEqual([]);
   });
 
-  it('is rejected if another process holds it, naming that process', () => {
+  it('is rejected with the holder’s PID if another process has locked it', () => {
     const dataDir = createTestDir();
     lock(dataDir, process.ppid);
 
@@ -183,7 +183,7 @@ describe('creating and opening a member', () => {
   });
 });
 
-it('creates a member from a snapshot with v3 data, and records the required version', async () => {
+it('writes a version marker when creating a member from a snapshot with v3 data', async () => {
   const disk = new MemoryDisk();
   const chunks = ['{"format":2,"index":7}', 'state'].map((text) => Buffer.from(text));
   const meta = { index: 7, term: 2, voters: ['a1'] };
@@ -220,7 +220,7 @@ it('does not require a newer version for a member created from a v2-only snapsho
 it.each([
   ['no entries', [], 4096],
   ['an entry larger than a segment', [entry(1, 1, 'x'.repeat(9_000))], undefined],
-])('creates a durable first segment of the exact size for a log with %s', async (_, log, size) => {
+])('sizes the first segment correctly and syncs it, for a log with %s', async (_, log, size) => {
   const disk = new MemoryDisk();
 
   await createStorage(disk, { entries: log });
@@ -280,7 +280,7 @@ it('waits for space when opening a member on a full disk, and warns only once', 
   expect(disk.openFiles.size).toBe(0);
 });
 
-it('syncs a freshly copied log before relying on it', async () => {
+it('syncs a log that was just copied into place, so it survives a power failure', async () => {
   const disk = new MemoryDisk();
   await createStorage(disk, { entries: entries(1, 2, 1) });
   const path = '/data/member/wal/0000000000000000-0000000000000001.wal';
@@ -295,7 +295,7 @@ it('syncs a freshly copied log before relying on it', async () => {
 });
 
 it.each(['/data/member.tmp/wal', '/data', '/'])(
-  'keeps later acknowledged writes if the member was killed before %s was synced',
+  'loses no writes if member creation was killed before it synced %s',
   async (dir) => {
     const disk = new MemoryDisk();
     disk.intercept = ({ kind, path }) => {
@@ -319,7 +319,7 @@ describe('a separate WAL directory', () => {
   const walDir = '/logs';
   const path = '/logs/0000000000000000-0000000000000001.wal';
 
-  it('holds the log, while the data directory holds everything else', async () => {
+  it('is used for the log instead of member/wal', async () => {
     const disk = new MemoryDisk();
     await createStorage(disk, { entries: entries(1, 2, 1) }, { walDir });
     const { storage } = await openStorage(disk, { walDir });
@@ -400,7 +400,7 @@ describe('a separate WAL directory', () => {
     expect(formatEntries(recovered.entries)).toEqual(formatEntries(entries(8, 9, 1)));
   });
 
-  it('is rejected if its log has a torn tail, which shows that it was used', async () => {
+  it('is rejected if it holds a log with a partially written record', async () => {
     const disk = new MemoryDisk();
     await createStorage(disk, {}, { walDir });
     await disk.remove('/data');

@@ -133,27 +133,30 @@ describe('lockDirectory', () => {
   );
 
   it.each([
-    ['creates the lock file', lockName, livePid, `process ${livePid}`],
+    ['creates the lock file first', lockName, livePid, `process ${livePid}`],
     [
-      'creates the lock file but has not written its PID yet',
+      'has created the lock file but not yet written its PID',
       lockName,
       undefined,
       'another process',
     ],
-    ['creates the takeover guard', takeoverName, livePid, `process ${livePid}`],
-  ])('loses a takeover race to a process that first %s', (_scenario, name, pid, holderName) => {
-    const dir = createTestDir();
-    for (const fileName of [lockName, name])
-      writeLockFile(dir, fileName, process.pid, { pid: deadPid });
-    replaceBuiltin(fs, 'rmSync', (remove) => (path, options) => {
-      remove(path, options);
-      if (path !== join(dir, name)) return;
-      if (pid === undefined) writeFileSync(path, '');
-      else writeLockFile(dir, name, pid);
-    });
+    ['starts its takeover first', takeoverName, livePid, `process ${livePid}`],
+  ])(
+    'does not take over a stale lock if a competing process %s',
+    (_scenario, name, pid, holderName) => {
+      const dir = createTestDir();
+      for (const fileName of [lockName, name])
+        writeLockFile(dir, fileName, process.pid, { pid: deadPid });
+      replaceBuiltin(fs, 'rmSync', (remove) => (path, options) => {
+        remove(path, options);
+        if (path !== join(dir, name)) return;
+        if (pid === undefined) writeFileSync(path, '');
+        else writeLockFile(dir, name, pid);
+      });
 
-    expectLockRejected(dir, holderName);
-  });
+      expectLockRejected(dir, holderName);
+    },
+  );
 });
 
 describe('lockDirectory on a limited file system', () => {
@@ -174,7 +177,7 @@ describe('lockDirectory on a limited file system', () => {
     expectLockAcquired(dir);
   });
 
-  it('proceeds without a lock file on a full disk, but respects an existing holder', () => {
+  it('skips the lock file on a full disk, but still fails if the directory is locked', () => {
     const [freeDir, heldDir] = [createTestDir(), createTestDir()];
     lockDirectory(heldDir, livePid);
     failFsCall('writeFileSync', 'ENOSPC');

@@ -39,7 +39,7 @@ it.each([
   );
 });
 
-it('reports a full disk and a failure to listeners that register later', async () => {
+it('notifies a late listener of an earlier full disk or write failure', async () => {
   const disk = new MemoryDisk();
   await createStorage(disk);
   const clock = new ManualClock();
@@ -57,7 +57,7 @@ it('reports a full disk and a failure to listeners that register later', async (
   expect(onFailure.mock.calls).toEqual([[expect.objectContaining({ code: 'E_STORAGE_FAILED' })]]);
 });
 
-it('recreates the reserve only once there is space again', async () => {
+it('does not recreate the reserve file until there is space again', async () => {
   const disk = new MemoryDisk();
   await createStorage(disk);
   const clock = new ManualClock();
@@ -87,7 +87,7 @@ it('retains the last five segments even if snapshots cover them', async () => {
   expect((await disk.list(walDir)).filter((name) => name.endsWith('.wal'))).toHaveLength(5);
 });
 
-it('releases the data directory after closing its files, and stops its timers', async () => {
+it('closes its files before unlocking the data directory, and leaves no timers', async () => {
   const disk = new MemoryDisk();
   await createStorage(disk);
   const previous = await openStorage(disk);
@@ -106,7 +106,7 @@ it('releases the data directory after closing its files, and stops its timers', 
   expect(clock.pendingTimers).toBe(0);
 });
 
-it('writes a local and a received copy of the same snapshot concurrently', async () => {
+it('allows two concurrent writers for the same snapshot', async () => {
   const { disk, storage } = await openNewStorage();
   const meta = { index: 1, term: 1, voters: ['a1'] };
   const writers = [await storage.createSnapshot(meta), await storage.createSnapshot(meta)];

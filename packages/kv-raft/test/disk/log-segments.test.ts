@@ -50,7 +50,7 @@ describe('WAL segments', () => {
     expect(recovered.entries.map(({ data }) => data.length)).toEqual([5, 10_000, 11]);
   });
 
-  it('names each segment by its first index, also after a restart and an installed snapshot', async () => {
+  it('names each segment by its first index, even after a restart or an installed snapshot', async () => {
     const disk = new MemoryDisk();
     await createStorage(disk, { entries: entries(1, 3, 1), hardState: makeHardState(1, 3) });
     const { storage } = await openStorage(disk);
@@ -95,8 +95,8 @@ describe('WAL segments', () => {
   );
 
   it.each([
-    ['keeps the oldest segment while the fallback snapshot needs its last entry', 1, -2, 0],
-    ['purges the oldest segment once the fallback snapshot does not need it', 1, -1, 1],
+    ['keeps a segment that has entries after the second-newest snapshot', 1, -2, 0],
+    ['purges a segment that the second-newest snapshot fully covers', 1, -1, 1],
     ['keeps maxWals segments even if snapshots cover them', 9, 20, 1],
     ['keeps all segments if maxWals is 0', 0, 20, 0],
   ])('%s', async (_, maxWals, indexOffset, purgedCount) => {
@@ -138,7 +138,7 @@ describe('WAL segments', () => {
     },
   );
 
-  it('does not start a new segment just for the closing record, and leaves no file open', async () => {
+  it('skips the shutdown record if the segment is full, and leaves no file open', async () => {
     const { disk, storage } = await openNewStorage();
     await save(storage, [[entry(1, 1, 'x'.repeat(4000))]], makeHardState(1));
     const { end = 0, path = '' } =
@@ -187,7 +187,7 @@ describe('a new segment on a full disk', () => {
     [900, 512],
     [300, 256],
     [80, 64],
-  ])('with %i KiB free has a size of %i KiB', async (freeKib, expectedKib) => {
+  ])('with %i KiB free, is created with a reduced size of %i KiB', async (freeKib, expectedKib) => {
     const disk = new MemoryDisk();
     await createStorage(disk);
     const overrides = { segmentBytes: 1024 * kibibyte, reserveBytes: 512 * kibibyte };
@@ -202,7 +202,7 @@ describe('a new segment on a full disk', () => {
   it.each([
     ['less than 64 KiB is free', 512],
     ['the reserve is disabled', 0],
-  ])('waits for the full size if %s', async (_scenario, reserveKib) => {
+  ])('waits until there is space for a full-size segment if %s', async (_scenario, reserveKib) => {
     const disk = new MemoryDisk();
     await createStorage(disk);
     const clock = new ManualClock();

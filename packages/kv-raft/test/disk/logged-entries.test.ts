@@ -93,7 +93,7 @@ it.each([
   expect(first?.data.buffer === segment.buffer).toBe(isKept);
 });
 
-it('decodes only the needed blocks, and caches them as the encoding of their entries', () => {
+it('decodes only the needed blocks, and does not re-encode their entries', () => {
   const logged = new LoggedEntries(0);
   const oldBlock = Buffer.from(encodeEntries(entries(1, 3, 1)));
   for (const block of [oldBlock, encodeEntries(entries(4, 6, 1))]) logged.add(block);

@@ -39,7 +39,7 @@ it('returns the member’s full state without writing to its disk', async () => 
 it.each([
   ['ENOENT', 'it contains no member'],
   ['EACCES', 'it is not readable'],
-])('explains %s as "%s"', async (errno, reason) => {
+])('reports a read error of %s as "%s"', async (errno, reason) => {
   const { disk } = await openNewStorage();
   let failures = 3;
   disk.interceptRead = (path) => {

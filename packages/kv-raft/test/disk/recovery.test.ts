@@ -54,7 +54,7 @@ function flipBit(disk: MemoryDisk, path: string, offset: number): void {
 }
 
 describe('a torn tail', () => {
-  it('is cleared at any tear offset in the last batch, without losing earlier entries', async () => {
+  it('is cleared wherever the last write stopped, without losing earlier entries', async () => {
     const disk = new MemoryDisk();
     await createStorage(disk, { entries: entries(1, 2, 1), hardState: makeHardState(1, 2) });
     const first = await openStorage(disk);
@@ -83,7 +83,7 @@ describe('a torn tail', () => {
     expect(triedOffsets.length).toBeGreaterThan(300);
   });
 
-  it('is cleared whichever of its sectors reached the disk', async () => {
+  it('is cleared no matter which sectors of the last write reached the disk', async () => {
     const { disk, storage } = await openNewStorage();
     await save(storage, [[entry(1, 1)]], makeHardState(1));
     const [name = ''] = await listSegments(disk);
@@ -126,7 +126,7 @@ describe('a torn tail', () => {
     expect(tornDisk.openFiles.size, 'only the last segment is open').toBe(1);
   });
 
-  it('is backed up, logged as a warning, and overwritten by later records', async () => {
+  it('is saved to a .broken file and cleared permanently, with a warning', async () => {
     const disk = await createSmallLog('unclean');
     const [name = ''] = await listSegments(disk);
     const { offset, path } = findRecords(disk, name).at(-1) ?? { offset: 0, path: '' };
@@ -157,7 +157,7 @@ describe('a torn tail', () => {
   });
 });
 
-it('ignores a torn tail that reappears after the log has moved to the next segment', async () => {
+it('ignores the remains of a torn tail in a segment that the next one continues', async () => {
   const disk = await createLongLog();
   const [first = ''] = await listSegments(disk);
   const { end = 0, path = '' } = findRecords(disk, first).at(-1) ?? {};
@@ -172,7 +172,7 @@ it('ignores a torn tail that reappears after the log has moved to the next segme
 });
 
 describe('WAL corruption', () => {
-  it('is detected by a later valid record, even if the term exceeds the sequence number', async () => {
+  it('is not mistaken for a torn tail when the term is above the record sequence number', async () => {
     const { disk, storage } = await openNewStorage();
     for (const i of [1, 2, 3]) await save(storage, [[entry(i, 90)]], makeHardState(90));
     const crashedDisk = disk.crash({ kind: 'process' });
@@ -268,7 +268,7 @@ describe('WAL corruption', () => {
   });
 
   it.each([1, 2, 3, 4])(
-    'in record %i is proven by the valid record after it',
+    'in record %i is reported because a valid record follows it',
     async (recordIndex) => {
       const disk = await createSmallLog();
       const [name = ''] = await listSegments(disk);
@@ -552,7 +552,7 @@ describe('snapshots during recovery', () => {
     expect(disk.has(newestPath), 'not renamed, because its checksums are valid').toBe(true);
   });
 
-  describe('with a snapshot far into the log', () => {
+  describe('with a snapshot that covers many segments', () => {
     /** Creates a long log whose newest snapshot covers the entries up to `index`. */
     async function createLongLogWithSnapshot(index: number): Promise<MemoryDisk> {
       const { disk, storage } = await openNewStorage({}, { maxWals: 1 });
@@ -569,7 +569,7 @@ describe('snapshots during recovery', () => {
       ['within a segment', 0],
       ['at the end of a segment', -1],
     ])(
-      'skips all but the last few covered segments if the snapshot is %s',
+      'reads only the last few segments before a snapshot taken %s',
       async (_scenario, indexOffset) => {
         const names = await listSegments(await createLongLogWithSnapshot(55));
         const boundaryIndex = parseSegmentName(names[7] ?? '')?.firstIndex ?? 0;

@@ -11,7 +11,7 @@ async function writeFile(disk: MemoryDisk, name: string, content: Buffer): Promi
   await file.close();
 }
 
-it('replaces crash leftovers with a reserve of random bytes, and syncs it before the rename', async () => {
+it('writes a durable reserve of random bytes, replacing a leftover temporary file', async () => {
   const disk = new MemoryDisk();
   await writeFile(disk, '/reserve.tmp', Buffer.from('left'));
 
@@ -58,7 +58,7 @@ it('creates no file for a reserve of 0 bytes', async () => {
   expect(await disk.list('/')).toEqual([]);
 });
 
-it('releases the reserve only once, even while it is being filled', async () => {
+it('reports freed space only for the first release, even during a fill', async () => {
   const disk = new MemoryDisk();
   const reserve = new Reserve(disk, '/', 4096);
   void reserve.fill();

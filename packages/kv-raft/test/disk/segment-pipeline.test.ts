@@ -21,7 +21,7 @@ it.each([
   ['there is space', 4096],
   ['the disk is full', 1024],
 ])(
-  'does not overwrite a taken segment that has not been renamed yet, when %s',
+  'does not overwrite a segment that take() returned before it is renamed, when %s',
   async (_, freeBytes) => {
     const disk = new MemoryDisk();
     const pipeline = await createPipeline(disk);
@@ -35,7 +35,7 @@ it.each([
   },
 );
 
-it('prepares one segment at a time if a space check overlaps a take on a full disk', async () => {
+it('prepares only one segment if checkSpace() and take() overlap on a full disk', async () => {
   const disk = new MemoryDisk();
   const pipeline = await createPipeline(disk);
   let spaceCheck: Promise<void> | undefined;
@@ -54,7 +54,7 @@ it('prepares one segment at a time if a space check overlaps a take on a full di
   expect([fullSize, await smallFile?.size()]).toEqual([undefined, 1024]);
 });
 
-it('prepares a segment on the first space check, and no other while it exists', async () => {
+it('prepares a segment on the first checkSpace(), and does nothing on the second', async () => {
   const disk = new MemoryDisk();
   const pipeline = await createPipeline(disk);
   const existedBefore = disk.has(path);
@@ -67,7 +67,7 @@ it('prepares a segment on the first space check, and no other while it exists', 
   expect(disk.operations).toHaveLength(length);
 });
 
-it('retries on the next space check after a take found no space', async () => {
+it('retries on the next checkSpace() after take() found the disk full', async () => {
   const disk = new MemoryDisk();
   const pipeline = await createPipeline(disk);
   disk.failWith('ENOSPC', ({ kind }) => kind === 'write');

@@ -53,7 +53,7 @@ describe('snapshot files', () => {
     expect(readChunks.join() === chunks.join()).toBe(true);
   });
 
-  it('names the file by term and index, but only once it is complete', async () => {
+  it('gives the file its final name (term and index) only when it is complete', async () => {
     const dir = createTestDir();
     const writer = await createSnapshotFile({ fs: realDiskFs, dir, identity, meta, token: '4' });
     await writer.write(Buffer.from('half'));
@@ -141,7 +141,7 @@ describe('snapshot files', () => {
   });
 
   it.each(['write', 'sync', 'create', 'rename'] as const)(
-    'fails with E_NO_SPACE if a %s hits a full disk, and leaves no file behind',
+    'fails with E_NO_SPACE and leaves no file if the disk is full on %s',
     async (kind) => {
       const disk = new MemoryDisk();
       await disk.makeDirectory('/snap');

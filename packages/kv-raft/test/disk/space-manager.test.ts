@@ -22,7 +22,7 @@ function createSpaceManager(disk: MemoryDisk): {
 const failWithFullDisk = (): Promise<never> =>
   Promise.reject(systemError('ENOSPC', { kind: 'write', path: '/log' }));
 
-it('reports free space only once the reserve is refilled', async () => {
+it('keeps reporting a full disk until the reserve file is refilled', async () => {
   const disk = new MemoryDisk();
   const { space, states } = createSpaceManager(disk);
   await expect(space.run('fail', failWithFullDisk)).rejects.toMatchObject({
@@ -38,7 +38,7 @@ it('reports free space only once the reserve is refilled', async () => {
   expect([statesBefore, states]).toEqual([['full'], ['full', 'ok']]);
 });
 
-it('refills the reserve only after a full disk, and not while a write waits for space', async () => {
+it('does not refill the reserve while a write is waiting for space', async () => {
   const disk = new MemoryDisk();
   const { space, clock } = createSpaceManager(disk);
   await space.checkSpace();

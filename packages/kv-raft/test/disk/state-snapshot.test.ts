@@ -41,7 +41,7 @@ describe('state snapshots', () => {
     expect([...reader.remainingSections()]).toEqual([]);
   });
 
-  it('has one section per state machine, and skips unread chunks', () => {
+  it('reads one section per state machine, even if the caller stops early in each', () => {
     const extraSections = [
       { tag: 'v3', source: fakeMachineSnapshot('c', 'd', 'e') },
       { tag: 'v2', source: fakeMachineSnapshot('f') },
@@ -62,7 +62,7 @@ describe('state snapshots', () => {
     expect(firstChunks).toEqual(['v3 c', 'v2 f']);
   });
 
-  it('cancels all unfinished sources when it is canceled', () => {
+  it('cancels the unfinished state machine snapshots when it is canceled', () => {
     const sources = [fakeMachineSnapshot(), fakeMachineSnapshot('b'), fakeMachineSnapshot('c')];
     const [v2 = fakeMachineSnapshot(), ...otherSources] = sources;
     const extraSections = otherSources.map((source) => ({ tag: 'v3', source }) as const);

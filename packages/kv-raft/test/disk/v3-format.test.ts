@@ -37,7 +37,7 @@ async function readSegmentFormats(disk: MemoryDisk): Promise<readonly number[]> 
   );
 }
 
-describe('log format', () => {
+describe('the WAL format level', () => {
   it('is raised before the first v3 entry, and stays raised', async () => {
     const disk = new MemoryDisk();
     await createStorage(disk);
@@ -85,7 +85,7 @@ describe('log format', () => {
     expect((await openStorage(disk)).recovered.snapshot?.meta).toEqual(meta);
   });
 
-  it('stays at 1 for a snapshot without v3 data, so older versions can read the log', async () => {
+  it('stays at 1 when a snapshot without v3 data is installed', async () => {
     const { disk, storage } = await openNewStorage();
 
     await installSnapshot(storage, { index: 1, term: 1 }, 'state');
@@ -127,6 +127,6 @@ describe('log format', () => {
   });
 });
 
-it('supports format 1 without the v3 API, and all formats with it', () => {
+it('supports only WAL format 1 without the v3 API, and all formats with it', () => {
   expect([supportedLevel(undefined), supportedLevel({})]).toEqual([1, 3]);
 });

@@ -37,7 +37,7 @@ describe('WAL', () => {
     expect(recovered.identity).toEqual({ clusterId: 'c1', memberId: 'a1' });
   });
 
-  it('lets a later run overwrite the entries of an earlier one', async () => {
+  it('overwrites conflicting entries within a single batch', async () => {
     const { disk, storage } = await openNewStorage();
 
     await save(storage, [entries(1, 5, 1), entries(3, 4, 2)], makeHardState(2));
@@ -90,7 +90,7 @@ describe('WAL', () => {
     expect(metrics.snapshotFsyncs.render()).toContain('snapshot_syncs_sum 0.003');
   });
 
-  it('recovers only the catch-up entries from before the last snapshot', async () => {
+  it('recovers at most catchUpEntries entries from before the last snapshot', async () => {
     const disk = new MemoryDisk();
     const largeSegments = { segmentBytes: 4 * 1024 * 1024 };
     await createStorage(disk, {}, largeSegments);
@@ -111,7 +111,7 @@ describe('WAL', () => {
     );
   });
 
-  it('keeps enough entries to fall back to an older intact snapshot repeatedly', async () => {
+  it('falls back to the same old snapshot twice when newer ones are corrupt', async () => {
     const disk = new MemoryDisk();
     const largeSegments = { segmentBytes: 8 * 1024 * 1024 };
     const corruptSnapshot = (index: number): void => {
@@ -204,7 +204,7 @@ describe('WAL on a failing or full disk', () => {
     expect(disk.operations.filter(({ path }) => path.endsWith('.wal'))).toEqual([]);
   });
 
-  it('does not acknowledge a write during which another process took over the directory', async () => {
+  it('fails a write if another process took over the directory while it ran', async () => {
     const disk = new MemoryDisk();
     await createStorage(disk);
     const isWritten = (): boolean => disk.operations.some(({ path }) => path.endsWith('.wal'));
@@ -221,7 +221,7 @@ describe('WAL on a failing or full disk', () => {
     expect(isWritten()).toBe(true);
   });
 
-  it('releases the reserve when a write runs out of space, and waits the next time', async () => {
+  it('deletes the reserve on the first ENOSPC, and waits for space on the second', async () => {
     const disk = new MemoryDisk();
     await createStorage(disk);
     const clock = new ManualClock();
@@ -311,7 +311,7 @@ describe('WAL on a failing or full disk', () => {
     );
   });
 
-  it('reports a full disk, fills the current segment, and then uses the reserve’s space', async () => {
+  it('creates a smaller segment in the reserve’s space when the disk is full', async () => {
     const disk = new MemoryDisk();
     await createStorage(disk);
     const reservePath = '/data/member/reserve';
@@ -360,7 +360,7 @@ describe('WAL on a failing or full disk', () => {
     expect(recovered.entries.map(({ index }) => index)).toEqual(saved);
   });
 
-  it('reports free space again after a snapshot marker failed for lack of a new segment', async () => {
+  it('leaves the disk-full state after a snapshot commit failed with E_NO_SPACE', async () => {
     const disk = new MemoryDisk();
     await createStorage(disk);
     const clock = new ManualClock();
@@ -387,7 +387,7 @@ describe('WAL on a failing or full disk', () => {
     expect(states).toEqual(['full', 'ok']);
   });
 
-  it('reports free space and recreates the reserve once the disk has room', async () => {
+  it('leaves the disk-full state and recreates the reserve when space is freed', async () => {
     const disk = new MemoryDisk();
     await createStorage(disk);
     const clock = new ManualClock();

@@ -45,7 +45,7 @@ it.each([
   ['3.7.0', 'E_ETCD_DAMAGED', /a log file is missing .* already upgraded to etcd 3\.8/],
   ['3.6.0', 'E_ETCD_DAMAGED', /a log file is missing .* or a backup$/],
 ])(
-  'rejects a directory of cluster version %s without .snap files with %s',
+  'rejects a directory with no .snap files and cluster version %s as %s',
   async (version, code, messagePattern) => {
     const options = { skipsHash: false, clock: systemClock, logger: silentLogger };
 

@@ -133,7 +133,7 @@ describe.each([2, 3] as const)('reading the log of etcd %s', (version) => {
     expect(data.members.map(({ id }) => id)).toEqual([memberId.toString(16)]);
   });
 
-  it('replaces entries that a later leader overwrote, and applies uncommitted ones', async () => {
+  it('applies the latest version of overwritten entries, even if it is uncommitted', async () => {
     const writer = createLog(version);
     writer.entries([putEntry('a', 'old'), putEntry('b', 'old')], 2);
     writer.rewindTo(4);
@@ -245,7 +245,7 @@ describe('snapshots', () => {
   };
   const snapshotFileName = (index: number): string => snapshotName({ term: 1, index });
 
-  it('skips a corrupt snapshot, loads the previous one and applies the later entries', async () => {
+  it('falls back from a corrupt snapshot to the previous one plus the log', async () => {
     const writer = createLog();
     writer.entries([putEntry('a', 'x'), putEntry('b', 'y')]);
     const validSnapshot = snapshotFile(3, 1, store);
@@ -317,7 +317,7 @@ describe('v3 data', () => {
     expect(v3?.store.keys).toBe(1);
   });
 
-  it('takes password hashes from the database for old releases, and fails if one is missing', async () => {
+  it('uses the database’s hash for a password logged in plaintext, and fails without one', async () => {
     const dataDir = createTestDir();
     const writer = createLog();
     const userAddEntry = (name: string) => ({
@@ -348,7 +348,7 @@ describe('v3 data', () => {
 });
 
 describe('corrupt etcd data', () => {
-  it('reports the file, offset and last readable entry, and does not advise deleting anything', async () => {
+  it('reports the file, offset and last readable entry of a checksum mismatch', async () => {
     const dataDir = createTestDir();
     const writer = createLog();
     const [[name, validBytes]] = [...writer.files] as [[string, Buffer]];

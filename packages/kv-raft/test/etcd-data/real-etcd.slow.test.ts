@@ -87,7 +87,7 @@ describe.runIf(hasEtcd)('importing from a real etcd 3.4', { concurrent: true }, 
   );
 
   it.each([['50'], ['100000']])(
-    `serves the result of random requests, with a snapshot every %s entries (FUZZ_SEED=${seed})`,
+    `serves the same keys as etcd after random requests, with a snapshot every %s entries (FUZZ_SEED=${seed})`,
     async (snapshotCount) => {
       await using etcd = await startEtcd(['--snapshot-count', snapshotCount]);
       const { dataDir } = etcd;
@@ -187,7 +187,7 @@ describe.runIf(hasEtcd)('importing from a real etcd 3.4', { concurrent: true }, 
     },
   );
 
-  it('rejects a running etcd, but can back it up', async () => {
+  it('cannot import the data of a running etcd, but can back it up', async () => {
     await using etcd = await startEtcd();
     const { dataDir } = etcd;
 

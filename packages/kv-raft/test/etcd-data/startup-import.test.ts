@@ -44,7 +44,7 @@ function writeEtcdDataDir(dataDir: string, count: number): void {
 }
 
 describe('importing the data of a real etcd 3.4', () => {
-  it('serves the data from a sibling directory across restarts, without modifying the original', async () => {
+  it('serves an imported copy across restarts, and leaves the original unchanged', async () => {
     const dataDir = join(createTestDir(), 'real');
     const before = unpackFixture(dataDir);
     const checksumsBefore = checksums(dataDir);
@@ -88,25 +88,30 @@ describe('importing the data of a real etcd 3.4', () => {
   it.each([
     ['log files', (dataDir: string) => rmSync(join(dataDir, 'member', 'wal', segmentName(0, 0)))],
     ['entries in the middle of a log file', () => undefined],
-  ])('detects later writes even if etcd has since purged %s', async (_scenario, purge) => {
-    const dataDir = join(createTestDir(), 'real');
-    writeEtcdDataDir(dataDir, 1);
-    await (await startWithDataDir(dataDir)).stop(stopOptions);
-    const writer = new EtcdLogWriter({ memberId: 1n, version: 3 });
-    // The leader sent a snapshot that covers all earlier entries.
-    writer.rewindTo(10);
-    writer.entries([{ data: v2Request({ method: 'PUT', path: '/1/a', value: 'later' }) }]);
-    writer.cut();
-    writer.write(dataDir, { [snapshotName({ term: 1, index: 9 })]: snapshotFile(9, 1, {}) });
-    purge(dataDir);
+  ])(
+    'detects that etcd wrote after the import, even if it has since purged %s',
+    async (_scenario, purge) => {
+      const dataDir = join(createTestDir(), 'real');
+      writeEtcdDataDir(dataDir, 1);
+      await (await startWithDataDir(dataDir)).stop(stopOptions);
+      const writer = new EtcdLogWriter({ memberId: 1n, version: 3 });
+      // The leader sent a snapshot that covers all earlier entries.
+      writer.rewindTo(10);
+      writer.entries([{ data: v2Request({ method: 'PUT', path: '/1/a', value: 'later' }) }]);
+      writer.cut();
+      writer.write(dataDir, { [snapshotName({ term: 1, index: 9 })]: snapshotFile(9, 1, {}) });
+      purge(dataDir);
 
-    await expect(startWithDataDir(dataDir)).rejects.toMatchObject({
-      code: 'E_ETCD_CHANGED',
-      message: expect.stringContaining(`${dataDir} contains later writes of a real etcd`) as string,
-    });
-  });
+      await expect(startWithDataDir(dataDir)).rejects.toMatchObject({
+        code: 'E_ETCD_CHANGED',
+        message: expect.stringContaining(
+          `${dataDir} contains later writes of a real etcd`,
+        ) as string,
+      });
+    },
+  );
 
-  it('continues with a warning if the original has become unreadable', async () => {
+  it('starts with a warning if etcd’s original log has become unreadable', async () => {
     const dataDir = join(createTestDir(), 'real');
     writeEtcdDataDir(dataDir, 1);
     await (await startWithDataDir(dataDir)).stop(stopOptions);
@@ -124,7 +129,7 @@ describe('importing the data of a real etcd 3.4', () => {
     );
   });
 
-  it('imports into siblings of both the data directory and a separate WAL directory', async () => {
+  it('imports a separate WAL directory into a sibling directory too', async () => {
     const dir = createTestDir();
     const [dataDir, walDir] = [join(dir, 'real'), join(dir, 'log')];
     const before = unpackFixture(dataDir);
@@ -242,7 +247,7 @@ describe('importing one member of a multi-member cluster', () => {
 });
 
 describe('the import target directory', () => {
-  it('is reported with an alternative if it cannot be written', async () => {
+  it('fails with advice to copy the data elsewhere if it cannot be written', async () => {
     const dataDir = join(createTestDir(), 'real');
     writeEtcdDataDir(dataDir, 1);
     writeFileSync(`${dataDir}.corral`, 'a file');

@@ -51,7 +51,7 @@ describe('writes', () => {
     second.storage.release();
   });
 
-  it('commits on the followers’ disks while the leader’s disk is blocked', async () => {
+  it('commits a write while the leader’s disk is blocked if both followers save it', async () => {
     const cluster = startCluster();
     const leader = await cluster.leader();
     await cluster.waitFor(cluster.write(leader, 'warm-up'));
@@ -168,7 +168,7 @@ describe('writes', () => {
     expect(cluster.localValue(survivor, 'key')).toBe('held');
   });
 
-  it('fails a write that no majority has saved', async () => {
+  it('fails a write if a majority cannot save it', async () => {
     const cluster = startCluster();
     const leader = await cluster.leader();
     for (const member of cluster.members.values()) {
@@ -200,7 +200,7 @@ describe('writes', () => {
 });
 
 describe('a new cluster', () => {
-  it('elects a leader within one tick of losing the member that would have campaigned first', async () => {
+  it('elects a leader within one tick if the lowest-ID member becomes unreachable', async () => {
     const cluster = startCluster();
     cluster.network.shouldDrop = (_message, from) => from === 'a1';
     await runEventLoop();
@@ -213,7 +213,7 @@ describe('a new cluster', () => {
     expect(leaderOf(cluster.member('c3'))).toBe('b2');
   });
 
-  it('with one member has a leader before the first tick, also after a restart', async () => {
+  it('elects its only member immediately, both at first start and after a restart', async () => {
     const cluster = startCluster(['a1']);
     await runEventLoop();
     expect(leaderOf(cluster.member('a1'))).toBe('a1');
@@ -225,7 +225,7 @@ describe('a new cluster', () => {
   });
 });
 
-it('replaces a leader whose process has exited before the next tick', async () => {
+it('elects a new leader within one tick when the leader’s process exits', async () => {
   const cluster = startCluster();
   const leader = await cluster.leader();
   const [first, second] = await cluster.followers();
@@ -238,7 +238,7 @@ it('replaces a leader whose process has exited before the next tick', async () =
   expect([first.id, second.id]).toContain(leaderOf(first));
 });
 
-it('reports the state of peer links, and counts no late heartbeats in a healthy cluster', async () => {
+it('reports a peer link as connected, and as silent once it stalls', async () => {
   const metrics = new MemberMetrics();
   const cluster = startCluster(undefined, { metrics });
   const leader = await cluster.leader();
@@ -256,7 +256,7 @@ it('reports the state of peer links, and counts no late heartbeats in a healthy 
 });
 
 describe('a full disk', () => {
-  it('triggers a leadership transfer even if the member was elected after it filled up', async () => {
+  it('makes a leader step down even if the disk filled up before its election', async () => {
     const cluster = startCluster();
     const first = await cluster.leader();
     for (const { storage } of await cluster.followers()) storage.reportSpace('full');
@@ -275,7 +275,7 @@ describe('a full disk', () => {
     fullLeader.storage.release();
   });
 
-  it('transfers leadership to the most up-to-date peer, not the longest-connected one', async () => {
+  it('makes the leader transfer leadership to the most up-to-date peer', async () => {
     const cluster = startCluster(undefined, { failover: 'etcd' });
     const leader = await cluster.leader();
     const [stalled, follower] = await cluster.followers();
@@ -300,7 +300,7 @@ describe('a disk failure', () => {
     const leader = await cluster.leader();
     await cluster.waitFor(cluster.write(leader, 'before', 'kept'));
     leader.storage.hold();
-    const pendingWrite = cluster.write(leader, 'open');
+    const pendingWrite = cluster.write(leader, 'pending');
     await runEventLoop();
 
     leader.storage.fail();
@@ -320,7 +320,7 @@ describe('a disk failure', () => {
 });
 
 describe('a linearizable read', () => {
-  it('on a follower sees every write that was acknowledged before it started', async () => {
+  it('on a follower sees every write that was acknowledged before the read started', async () => {
     const cluster = startCluster();
     const leader = await cluster.leader();
     const [follower] = await cluster.followers();
@@ -422,7 +422,7 @@ describe('snapshots', () => {
     expect(cluster.localValue(restarted, 'key')).toBe('value 49');
   });
 
-  it('contain the state at their index, even if entries are applied while they start', async () => {
+  it('contain the state at their index, even if more entries are applied while saving', async () => {
     const cluster = startCluster(['a1'], { snapshotCount: 20 });
     const { storage, server } = await cluster.leader();
     let resume: (() => void) | undefined;
@@ -443,7 +443,7 @@ describe('snapshots', () => {
     expect(restored.store.hash()).toBe(stateHash);
   });
 
-  it('are also taken after enough bytes, and the log then retains only a few large entries', async () => {
+  it('are triggered by the total size of large entries, which are then compacted', async () => {
     const cluster = startCluster(['a1']);
     const leader = await cluster.leader();
     const value = 'x'.repeat(1024 * 1024);
@@ -456,7 +456,7 @@ describe('snapshots', () => {
     expect(entries - (leader.server.backend.raft.commitIndex - meta.index)).toBe(31);
   });
 
-  it('catch up a member whose missing entries have been compacted', async () => {
+  it('are sent to a lagging member whose missing entries have been compacted', async () => {
     const cluster = startCluster(['a1', 'b2', 'c3'], { snapshotCount: 5_100 });
     const leader = await cluster.leader();
     const [laggingMember] = await cluster.followers();
@@ -477,7 +477,7 @@ describe('snapshots', () => {
     expect(await cluster.waitFor(cluster.write(restarted, 'after'))).toMatchObject({ ok: true });
   });
 
-  it('neither skip nor repeat entries if a second one arrives during a restore', async () => {
+  it('neither skip nor repeat entries if a second snapshot arrives during a restore', async () => {
     const cluster = new TestCluster([]);
     const storage = new MemoryStorage(identity, [], makeHardState(0));
     const member = cluster.start('a1', storage);
@@ -542,7 +542,7 @@ describe('snapshots', () => {
     await cluster.until('a snapshot', () => leader.storage.committed[0]);
   });
 
-  it('stop the member on any other disk error', async () => {
+  it('stop the member if they fail with an I/O error', async () => {
     const cluster = startCluster(['a1'], { snapshotCount: 20 });
     const leader = await cluster.leader();
     leader.storage.beforeSnapshot = () => {
@@ -557,7 +557,7 @@ describe('snapshots', () => {
 });
 
 describe('shutdown', () => {
-  it('transfers leadership first', async () => {
+  it('transfers leadership to another member before stopping', async () => {
     const cluster = startCluster();
     const leader = await cluster.leader();
     await cluster.waitFor(cluster.write(leader, 'key'));
@@ -595,7 +595,7 @@ describe('shutdown', () => {
 });
 
 describe('a member that restarts after a crash', () => {
-  it('is not caught up until a leader confirms its last entries', async () => {
+  it('is not caught up until a leader confirms that its last entries are committed', async () => {
     const cluster = startCluster();
     const leader = await cluster.leader();
     await waitForPublishedNames(cluster, leader);
@@ -615,7 +615,7 @@ describe('a member that restarts after a crash', () => {
     expect(cluster.localValue(restarted, 'acknowledged')).toBe('x');
   });
 
-  it('waits at most one election timeout to catch up', async () => {
+  it('counts as caught up after one election timeout without a leader', async () => {
     const cluster = startCluster();
     const leader = await cluster.leader();
     await waitForPublishedNames(cluster, leader);

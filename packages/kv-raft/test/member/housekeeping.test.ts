@@ -90,7 +90,7 @@ const publishPrefix =
   '/0/members/a1/attributes {"name":"one","clientURLs":["http://a:2379","http://b:2379"]';
 
 describe("publishing a member's attributes", () => {
-  it('waits for an entry from a leader, and retries until it succeeds', async () => {
+  it('starts once an entry from a leader is applied, and retries after a failure', async () => {
     const fixture = new Fixture();
     fixture.tick('follower');
     const beforeLeaderEntry = await fixture.settle();
@@ -119,11 +119,11 @@ describe("publishing a member's attributes", () => {
   });
 
   it.each([
-    ['its name', { name: 'other' }],
-    ['its list of client URLs', { clientUrls: ['http://a:2379'] }],
-    ['its version', { capabilities: { level: entryLevel.learners, version: '3.4.0' } }],
-    ['its entry level', { capabilities: { level: entryLevel.v3, version: '3.5.0' } }],
-  ])('publishes again if %s has changed since the last run', async (_label, previous) => {
+    ['the name', { name: 'other' }],
+    ['the list of client URLs', { clientUrls: ['http://a:2379'] }],
+    ['the version', { capabilities: { level: entryLevel.learners, version: '3.4.0' } }],
+    ['the entry level', { capabilities: { level: entryLevel.v3, version: '3.5.0' } }],
+  ])('is repeated if %s has changed since the last run', async (_label, previous) => {
     const fixture = new Fixture({ v3: new Counter(), version: '3.5.0' });
     const capabilities = { level: entryLevel.learners, version: '3.5.0' };
     const clientUrls = [...localClientUrls].sort();
@@ -151,7 +151,7 @@ describe("publishing a member's attributes", () => {
     ]);
   });
 
-  it('does not publish for a removed member', async () => {
+  it('is skipped if the member has been removed', async () => {
     const fixture = new Fixture();
     fixture.apply(setCommand('key'));
     fixture.applier.members.applyChange({ kind: 'remove', node: 'a1', context: Buffer.from('{}') });
@@ -191,7 +191,7 @@ describe('the cluster version', () => {
     ['3.10.1', '3.9.0', '3.10.0'],
     ['3.12.0', '3.5.0', '3.11.0'],
   ])(
-    'with members at %s and 3.11 goes from %s to %s',
+    'follows the oldest member but never decreases (members: %s and 3.11, current: %s, raised to: %s)',
     async (version, currentVersion, raisedVersion) => {
       const fixture = new Fixture({ v3: new Counter(), version: '3.11.2' });
       fixture.apply(clusterVersionCommand(currentVersion));
@@ -234,7 +234,7 @@ describe('the cluster version', () => {
     expect(await fixture.settle()).toEqual([]);
   });
 
-  it('is proposed again after a reelection, and after a failure', async () => {
+  it('is proposed again if the proposal fails or the leader is reelected', async () => {
     const fixture = new Fixture({ v3: new Counter(), version: '3.5.0' });
     fixture.apply(clusterVersionCommand('2.3.0'));
     fixture.publishPeer('3.5.0');
@@ -253,7 +253,7 @@ describe('the cluster version', () => {
 });
 
 describe('key expiry', () => {
-  it('is proposed by the leader every 500 ms, one at a time, while any key has a TTL', async () => {
+  it('is proposed by the leader every 500 ms while any key has a TTL', async () => {
     const fixture = new Fixture();
     fixture.apply(setCommand('key'));
     fixture.tick('leader');

@@ -87,7 +87,7 @@ describe('MemberBackend.caughtUp', () => {
       [false, false, true],
     ],
     [
-      'stays false for a sole member until the whole log is applied',
+      'stays false in a single-member cluster until the whole log is applied',
       4,
       ['a1'],
       [false, false, false],
@@ -161,7 +161,7 @@ describe('MemberBackend requests', () => {
       [['propose', { kind: 'barrier' }], 'schedule', ['propose', { kind: 'barrier' }], 'schedule'],
     ],
   ] as const)(
-    'serves read barriers with quorumRead=%s: %o',
+    'serves linearizable reads with quorumRead=%s and returns the outcome %o',
     async (quorumRead, read, expectedCalls) => {
       const { calls, backend } = await createFixture({ options: { quorumRead }, read });
 
@@ -231,7 +231,7 @@ describe('MemberBackend status', () => {
     ]);
   });
 
-  it('reports a configured version, and no leader if there is none', async () => {
+  it('reports the configured server version, and an undefined leader if there is none', async () => {
     const { backend } = await createFixture({
       options: { version: '3.6.14' },
       core: { leader: undefined },

@@ -26,7 +26,7 @@ function startedPeerIds(member: MemberHarness): string[] {
   return (member.peerLists.at(-1) ?? []).filter((peer) => peer.hasStarted).map(({ id }) => id);
 }
 
-describe('peer events reported to the core', () => {
+describe('peer events reported to the Raft core', () => {
   it('reports connects, disconnects and the result of sending a snapshot', async () => {
     const member = new MemberHarness();
 
@@ -56,8 +56,8 @@ describe('peer events reported to the core', () => {
   });
 });
 
-describe('updates to the transport', () => {
-  it('marks a peer as started by an unapplied publish entry, from disk or from the leader', async () => {
+describe("a member's updates to its transport", () => {
+  it('marks a peer as started once its publish entry is in the log, even if unapplied', async () => {
     const restarted = new MemberHarness({}, [...bootstrapEntries, publishEntry]);
     const member = new MemberHarness();
     await member.becomeFollower();
@@ -74,7 +74,7 @@ describe('updates to the transport', () => {
     expect(member.peerLists).toHaveLength(peerListCount);
   });
 
-  it('requires the v3 level of peers before a v3 entry is applied', async () => {
+  it('requires v3 support from peers as soon as a v3 entry is in the log', async () => {
     const restarted = new MemberHarness({ v3: new Counter() }, [
       ...bootstrapEntries,
       counterEntry(4),
@@ -91,7 +91,7 @@ describe('updates to the transport', () => {
     ]);
   });
 
-  it('keeps a removed peer for one election timeout without dialing it, and marks it as removed', async () => {
+  it('keeps a removed peer for one election timeout, but stops dialing it', async () => {
     const member = new MemberHarness();
     await member.becomeFollower();
     await member.receiveEntries([removalEntry(4, 'c3')], 4);
@@ -142,7 +142,7 @@ describe('a write on a follower', () => {
     expect(member.takeSent('propose').map(({ to }) => to)).toEqual(['c3']);
   });
 
-  it('is resent after the leader disconnects, but not after another peer does', async () => {
+  it('is resent if the leader disconnects, but not if another peer does', async () => {
     const member = new MemberHarness();
     await member.becomeFollower();
     void member.server.backend.write(setCommand('key'));
@@ -160,7 +160,7 @@ describe('a write on a follower', () => {
     ]).toEqual([1, 0, 1]);
   });
 
-  it('is resent after two election timeouts, and a ReadIndex request after one', async () => {
+  it('is resent after two election timeouts without a response (a read after one)', async () => {
     const member = new MemberHarness();
     await member.becomeFollower();
     const sendWriteAndRead = async (): Promise<void> => {

@@ -31,7 +31,7 @@ it('reports when a peer connected, or whether it is silent or has exited', async
   expect(otherFollower.server.backend.linkTo(id)).toBe(0);
 });
 
-it('elects the lowest ID in a new cluster without waiting for an election timeout', async () => {
+it('elects the member with the lowest ID in a new cluster, without an election timeout', async () => {
   const cluster = startCluster();
 
   const leader = await cluster.leader();

@@ -5,12 +5,12 @@ import { makeHardState } from '../support/entries.js';
 import { MemoryStorage } from '../support/memory-storage.js';
 import { startCluster, waitForPublishedNames, runEventLoop } from '../support/test-cluster.js';
 
-it("is announced once its name is published and it has applied the leader's first entry", async () => {
+it('is ready only while it knows a leader and has applied an entry from that leader', async () => {
   const cluster = startCluster();
   const atStartup = [...cluster.members.values()].map(({ server }) => server.isAnnounced);
   await waitForPublishedNames(cluster, await cluster.leader());
   const [lagging, otherFollower] = await cluster.followers();
-  await cluster.until('the member to be announced', () => lagging.server.isAnnounced || undefined);
+  await cluster.until('the member to be ready', () => lagging.server.isAnnounced || undefined);
 
   await cluster.kill((await cluster.leader()).id);
   await cluster.until('no leader', () =>
@@ -34,7 +34,7 @@ it("is announced once its name is published and it has applied the leader's firs
   ]);
 });
 
-it('is not announced before its name is published', async () => {
+it('is not ready until its name is published', async () => {
   const cluster = startCluster();
   cluster.network.shouldDrop = ({ kind }) => kind === 'propose';
   const leader = await cluster.leader();
@@ -44,12 +44,12 @@ it('is not announced before its name is published', async () => {
   const beforePublish = follower.server.isAnnounced;
   cluster.network.shouldDrop = () => false;
 
-  await cluster.until('the member to be announced', () => follower.server.isAnnounced || undefined);
+  await cluster.until('the member to be ready', () => follower.server.isAnnounced || undefined);
 
   expect(beforePublish).toBe(false);
 });
 
-it('is alone after it steps down because its only peer died', async () => {
+it('reports isAlone once it steps down after its only peer dies', async () => {
   const cluster = startCluster(['a1', 'b2']);
   const { id, server } = await cluster.leader();
   await cluster.kill(id === 'a1' ? 'b2' : 'a1');
@@ -63,7 +63,7 @@ it('is alone after it steps down because its only peer died', async () => {
   expect([beforeStepDown, server.isAlone]).toEqual([[id, false], true]);
 });
 
-it('is alone only if there is no leader and no quorum is connected', async () => {
+it('reports isAlone only if there is no leader and no quorum is connected', async () => {
   const cluster = startCluster();
   const leader = await cluster.leader();
   const [follower, otherFollower] = await cluster.followers();

@@ -19,7 +19,7 @@ async function peek<T>(promise: Promise<T>): Promise<T | 'pending'> {
 const appendAck = { kind: 'appendReply', accepted: true, hintIndex: 0, hintTerm: 0 } as const;
 
 describe('a client request', () => {
-  it('times out at the first tick after five seconds plus two election timeouts', async () => {
+  it('times out after five seconds plus two election timeouts', async () => {
     const member = new MemberHarness({ strictReconfigCheck: false });
     const { backend } = member.server;
     const completions: string[] = [];
@@ -49,7 +49,7 @@ describe('a client request', () => {
     ]);
   });
 
-  it('is resent at the next tick or to the next leader after a rejection', async () => {
+  it('is resent after a "not-leader" rejection, at the next tick or leader change', async () => {
     const member = new MemberHarness();
     await member.becomeFollower();
     void member.server.backend.write(setCommand('key'));
@@ -71,7 +71,7 @@ describe('a client request', () => {
   });
 
   it.each(['this member', 'another member'])(
-    'is submitted only once when %s becomes leader while it waits',
+    'is submitted only once if it is queued during an election that %s wins',
     async (newLeader) => {
       const member = new MemberHarness();
       await member.becomeFollower();
@@ -138,7 +138,7 @@ describe('a forwarded request on the leader', () => {
   });
 
   it.each(['propose', 'handOn'] as const)(
-    'is handled without waiting for a tick if it is a %s message',
+    'is appended without waiting for a tick if it is a write in a "%s" message',
     async (kind) => {
       const member = await startLeader();
       const command = encodeRequest({ session: 9, sequence: 1, low: 1 }, setCommand('key'));
@@ -171,8 +171,8 @@ describe('a forwarded request on the leader', () => {
   });
 });
 
-describe('leadership', () => {
-  it('fails the ReadIndex requests of peers when the member steps down', async () => {
+describe('a member during leadership changes', () => {
+  it("fails its peers' pending ReadIndex requests when it steps down", async () => {
     const member = new MemberHarness();
     await member.becomeLeader();
     member.server.onHostMessage('c3', { kind: 'readIndex', round: 9 });
@@ -186,7 +186,7 @@ describe('leadership', () => {
     ]);
   });
 
-  it('fails a v3 read in etcd mode only once a new leader is known', async () => {
+  it('keeps a v3 read pending in etcd mode, and fails it once a new leader is elected', async () => {
     const member = new MemberHarness({ failover: 'etcd' });
     await member.becomeFollower(5);
     await member.becomeFollower(6);
@@ -219,7 +219,7 @@ describe('leadership', () => {
     ]);
   });
 
-  it('accepts v3 commands only after applying what members published in earlier terms', async () => {
+  it('rejects v3 commands as a new leader until it has applied the earlier entries', async () => {
     const member = new MemberHarness({ v3: new Counter() });
     const { backend } = member.server;
     const writeV3 = () => peek(backend.writeV3(addCommand(1)));
@@ -258,7 +258,7 @@ describe('leadership', () => {
     expect(outcome).toMatchObject({ ok: false, message: expect.stringContaining('a1') as string });
   });
 
-  it('appends the proposals batched during a slow write before a transfer', async () => {
+  it('appends its batched proposals before it transfers leadership', async () => {
     const member = new MemberHarness();
     await member.becomeLeader();
     await member.receive({ ...appendAck, term: 6, index: 4 });
@@ -284,7 +284,7 @@ describe('leadership', () => {
   it.each([
     ['quick', 'b2'],
     ['etcd', 'c3'],
-  ] as const)('is transferred in %s mode to %s', async (failover, target) => {
+  ] as const)('with failover mode %s transfers leadership to %s', async (failover, target) => {
     const member = new MemberHarness({ failover });
     await member.connectPeer('c3');
     await member.clock.advance(10);
@@ -304,7 +304,7 @@ describe('leadership', () => {
 });
 
 describe('a starting member', () => {
-  it('becomes leader and publishes immediately if it is the only member', async () => {
+  it('immediately becomes leader and publishes its name if it is the only member', async () => {
     const cluster = startCluster(['a1']);
     const { server } = cluster.member('a1');
     const before = server.backend.isPublished;
@@ -315,7 +315,7 @@ describe('a starting member', () => {
     expect(server.clusterId).toBe('c1');
   });
 
-  it('proposes only its own attributes once it knows a leader', async () => {
+  it('proposes its name and client URLs, and nothing else, once it knows a leader', async () => {
     const entries = [...bootstrapEntries, { ...setEntry(4, 'key', 'x'), term: 5 }];
     const member = new MemberHarness({}, entries, 4);
     await member.becomeFollower();
@@ -325,7 +325,7 @@ describe('a starting member', () => {
     expect(proposed).toEqual([expect.stringContaining('name-a1')]);
   });
 
-  it('campaigns early only once, not at every tick', async () => {
+  it('campaigns before the election timeout only once, not at every tick', async () => {
     const member = new MemberHarness();
     await member.connectPeer('b2');
     const initialRequests = member.takeSent('voteRequest').length;
@@ -350,7 +350,7 @@ describe('a starting member', () => {
     ['a large', 5 * 1024 * 1024, 0],
     ['a small', 100, 1],
   ])(
-    'recovered from %s snapshot of %i bytes takes %i new snapshots after a few small entries',
+    'that recovered from %s snapshot (%i bytes) takes %i new ones after three small entries',
     async (_, bytes, expectedSnapshots) => {
       const source = new Applier(noopListener);
       for (const entry of bootstrapEntries) source.apply(entry);
@@ -395,7 +395,7 @@ describe('a snapshot from the leader', () => {
     expect([member.removed, member.levels]).toEqual([['c3'], [entryLevel.v3]]);
   });
 
-  it('makes the outcome of a sent write unknown if the member is then removed', async () => {
+  it('may contain a pending write, so a later removal reports its outcome as unknown', async () => {
     const member = new MemberHarness({ v3: new Counter() });
     await member.becomeFollower();
     const pending = member.server.backend.write(setCommand('key'));
@@ -413,7 +413,7 @@ describe('a snapshot from the leader', () => {
     expect(await peek(pending)).toEqual({ ok: false, failure: 'E_RAFT_STOPPED' });
   });
 
-  it('releases a deferred rejection of a membership change', async () => {
+  it('fails a pending request to remove a member that it shows as already removed', async () => {
     const member = new MemberHarness({ v3: new Counter(), strictReconfigCheck: false });
     await member.becomeFollower();
     const pending = member.server.backend.removeMember('c3');
@@ -431,7 +431,7 @@ describe('a snapshot from the leader', () => {
 });
 
 describe('a disk failure reported in the background', () => {
-  it('stops the member, which reports it once and no longer votes', async () => {
+  it('stops the member, which reports the first error and no longer votes', async () => {
     const member = new MemberHarness();
     const error = new Error('EIO');
     member.storage.reportFailure(error);

@@ -61,7 +61,7 @@ describe('raftStatusView', () => {
         progress: {},
       },
     ],
-  ])('formats the status of %s with etcd’s names', (_label, status, expected) => {
+  ])('formats the status of %s with etcd’s field names', (_label, status, expected) => {
     expect(raftStatusView(status)).toEqual({ ...common, ...expected });
   });
 });

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { decodeHostMessage, decodeMessage } from '../../src/peer/codec.js';
 import { thrownErrorCode } from '../support/error-code.js';
 
-it('decodes a random frame of any type or throws a coded error', () => {
+it('either decodes a random frame or throws an error with a code', () => {
   const allowedCodes = ['E_PEER_FRAME', 'E_ENTRY_BLOCK', 'no error'];
   fc.assert(
     fc.property(fc.nat({ max: 40 }), fc.uint8Array({ maxLength: 80 }), (type, bytes) => {

@@ -29,7 +29,7 @@ describe('peers with unknown IDs', () => {
     expect(a.transport.stats()).toEqual([]);
   });
 
-  it('are limited to 32, which does not affect known members', async () => {
+  it('are limited to 32 connections, while known members can still connect', async () => {
     const a = await startPeer('a');
     a.transport.setPeers([{ id: 'b', peerUrls: [] }]);
     const unknownPeers = [];
@@ -56,7 +56,7 @@ describe('peers with unknown IDs', () => {
 });
 
 describe('idle connections', () => {
-  it('are evicted, to keep file descriptors free for the log and for members', async () => {
+  it('are closed above the connection limit, so that members can still connect', async () => {
     const a = await startPeer('a');
     const member = await sendHello(a.port, 'b');
     await a.events.until('up b');
@@ -91,7 +91,7 @@ describe('HTTP on the peer port', () => {
     await Promise.all([slow.closed, idle.closed]);
   });
 
-  it('closes the connection after the response, to free it for members', async () => {
+  it('closes the connection after one response instead of keeping it alive', async () => {
     const a = await startPeer('a');
     const raw = await dialRaw(a.port);
 

@@ -75,7 +75,7 @@ describe('a silent peer', () => {
 
 describe('detecting that a peer has exited', () => {
   it.each(['resetAndDestroy', 'end'] as const)(
-    'reports the exit once when %s() is followed by a refused dial',
+    'reports the exit once if the peer calls %s() and then refuses the redial',
     async (closeMethod) => {
       const { a, b } = await startDialing();
       await completeHandshake(a, b);
@@ -112,7 +112,7 @@ describe('detecting that a peer has exited', () => {
     expect(a.events.lines).toEqual(['up b', 'down b lost', 'up b']);
   });
 
-  it('redials without reporting an exit if a dial is closed before the handshake', async () => {
+  it('does not report an exit if the peer accepts redials but closes them', async () => {
     const { a, b } = await startDialing();
     await completeHandshake(a, b);
     await waitPastRedialBackoff();
@@ -125,7 +125,7 @@ describe('detecting that a peer has exited', () => {
     expect(a.events.lines).toEqual(['up b', 'down b lost', 'up b']);
   });
 
-  it('redials immediately after a dial is reset, and reports the exit if that dial is refused', async () => {
+  it('skips the backoff and reports the exit if the peer resets a redial while exiting', async () => {
     const clock = new ManualClock();
     const { a, b } = await startDialing(5_000, clock);
     await completeHandshake(a, b);
@@ -139,7 +139,7 @@ describe('detecting that a peer has exited', () => {
     await a.events.until('down b refused');
   });
 
-  it('does not report an exit after this side closed a silent connection', async () => {
+  it('does not report an exit if the connection was closed for being silent', async () => {
     const { a, b } = await startDialing(200);
     await completeHandshake(a, b);
     b.stop();

@@ -37,7 +37,7 @@ describe('an incoming handshake', () => {
     ['another recipient', { to: 'z' }, 'wrong-addressee', 'this is member a, not z'],
     ['another protocol', { protocol: 2 }, 'protocol', 'protocol version 2 is not supported'],
     ['a removed member', { from: 'gone' }, 'removed', 'member gone was removed from the cluster'],
-  ])('is rejected with a reason if it names %s', async (_label, hello, reason, message) => {
+  ])('is rejected with a reason for %s', async (_label, hello, reason, message) => {
     const a = await startPeer('a');
     a.transport.setRemoved(new Set(['gone']));
     const raw = await dialRaw(a.port);
@@ -77,7 +77,7 @@ describe('an incoming handshake', () => {
     expect(await raw.helloResponse()).toEqual({ ok: true });
   });
 
-  it('delivers frames that arrive together with the hello', async () => {
+  it('delivers frames that arrive in the same chunk as the hello', async () => {
     const a = await startPeer('a');
     const raw = await dialRaw(a.port);
     const round = Buffer.alloc(8);
@@ -138,7 +138,7 @@ describe('the clock check in an outgoing handshake', () => {
 });
 
 describe('a peer with 800 ms of one-way latency', () => {
-  it('is dialed only once', async () => {
+  it('completes the handshake on the first dial, without timing out', async () => {
     const clock = new ManualClock();
     const a = await startPeer('a', { clock, electionTimeoutMs: 1_000 });
     const b = await listenRaw();
@@ -170,7 +170,7 @@ describe('a peer with 800 ms of one-way latency', () => {
   });
 });
 
-describe('bytes that are not a valid hello', () => {
+describe('a connection that does not start with a valid hello', () => {
   const hello = helloBytes({});
   const badChecksum = Buffer.from(hello);
   badChecksum.writeUInt8(badChecksum.readUInt8(20) ^ 1, 20);
@@ -186,7 +186,7 @@ describe('bytes that are not a valid hello', () => {
     ['a hello without IDs', Buffer.concat([magic, frame(frameType.hello, Buffer.from('{}'))])],
     ['a frame of another type', Buffer.concat([magic, frame(frameType.ping)])],
     ['a snapshot with a non-numeric index', helloBytes({ snapshot: badSnapshot })],
-  ])('close the connection without a response or an event (%s)', async (_label, bytes) => {
+  ])('is closed without a response if it sends %s', async (_label, bytes) => {
     const a = await startPeer('a');
     const raw = await dialRaw(a.port);
 
@@ -197,7 +197,7 @@ describe('bytes that are not a valid hello', () => {
     expect(a.events.lines).toEqual([]);
   });
 
-  it('time out if they stop in the middle of a hello', async () => {
+  it('is closed after a timeout if the hello is incomplete', async () => {
     const a = await startPeer('a');
     const raw = await dialRaw(a.port);
 
@@ -207,7 +207,7 @@ describe('bytes that are not a valid hello', () => {
     expect(a.events.lines).toEqual([]);
   });
 
-  it('are served as HTTP on the same port if they are an HTTP request', async () => {
+  it('is served as HTTP if it sends an HTTP request', async () => {
     const a = await startPeer('a', {
       httpHandler: (request, response) =>
         response.end(`${request.method ?? ''} ${request.url ?? ''}`),
@@ -218,7 +218,7 @@ describe('bytes that are not a valid hello', () => {
     expect(await response.text()).toBe('GET /members');
   });
 
-  it('get HTTP 400 if they match neither protocol', async () => {
+  it('gets HTTP 400 if it speaks neither HTTP nor the peer protocol', async () => {
     const a = await startPeer('a');
     const raw = await dialRaw(a.port);
 
@@ -262,7 +262,7 @@ describe('a connected peer', () => {
     expect(JSON.stringify(a.log.lines)).toContain('silent');
   });
 
-  it('replaces its connection by dialing again, without triggering a redial', async () => {
+  it('replaces its old connection when it dials again, and is not dialed back', async () => {
     const a = await startPeer('a');
     const b = await listenRaw();
     a.transport.setPeers([{ id: 'b', peerUrls: [b.url] }]);
@@ -282,7 +282,7 @@ describe('a connected peer', () => {
     expect(second.socket.destroyed).toBe(false);
   });
 
-  it('keeps its connection when the hello of its abandoned dial arrives late', async () => {
+  it('stays connected if the hello of a dial that it abandoned arrives late', async () => {
     const a = await startPeer('a');
     const b = await listenRaw();
     a.transport.setPeers([{ id: 'b', peerUrls: [b.url] }]);
@@ -298,7 +298,7 @@ describe('a connected peer', () => {
     expect(current.socket.destroyed).toBe(false);
   });
 
-  it('is told which dial was abandoned in favor of its connection', async () => {
+  it('is told which dial this member abandoned if both sides dial at once', async () => {
     const b = await startPeer('b');
     const a = await listenRaw();
     b.transport.setPeers([{ id: 'a', peerUrls: [a.url] }]);
@@ -316,7 +316,7 @@ describe('a connected peer', () => {
     await outgoing.closed;
   });
 
-  it('has its messages dropped once the send queue is full', async () => {
+  it('does not get further messages once its send queue is full', async () => {
     const a = await startPeer('a', { electionTimeoutMs: 60_000 });
     const raw = await dialRaw(a.port);
     raw.socket.write(helloBytes({}));
@@ -351,12 +351,12 @@ it('close() closes all connections, including those that have sent nothing', asy
   expect(a.transport.connected('b')).toBe(false);
 });
 
-describe('a peer whose entry level is too low', () => {
+describe('a peer whose version is too old for the cluster', () => {
   const message =
     'this cluster contains v3 data: start member b with etcd or etcd2 --enable-v3 of Corral ' +
     '0.2.0 or later';
 
-  it('is accepted until a higher level is required, then rejected with upgrade instructions', async () => {
+  it('is disconnected and told to upgrade once the cluster requires v3 support', async () => {
     const a = await startPeer('a', { level: 2 });
     const beforeUpgrade = await dialRaw(a.port);
     beforeUpgrade.socket.write(helloBytes({}));
@@ -374,7 +374,7 @@ describe('a peer whose entry level is too low', () => {
     expect(await newer.helloResponse()).toMatchObject({ ok: true, level: 2 });
   });
 
-  it('is not connected when this member dials it', async () => {
+  it('is not reported as connected when this member dials it', async () => {
     const a = await startPeer('a', { level: 2 });
     a.transport.requireLevel(2);
     const b = await startPeer('b');

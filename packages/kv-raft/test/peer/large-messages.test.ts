@@ -6,7 +6,7 @@ import { dialRaw, frame, helloBytes } from '../support/raw-peer.js';
 import { startPeer } from '../support/real-peers.js';
 import { startCluster, tickMs, runEventLoop } from '../support/test-cluster.js';
 
-it('reports a large message before it has arrived completely', async () => {
+it('reports progress on a large message before it has fully arrived', async () => {
   const a = await startPeer('a');
   a.transport.setPeers([{ id: 'b', peerUrls: [] }]);
   const raw = await dialRaw(a.port);
@@ -18,7 +18,7 @@ it('reports a large message before it has arrived completely', async () => {
   await a.events.until('chunk from b');
 });
 
-it('keeps the leader when only chunks of large messages arrive, in both directions', async () => {
+it('keeps the leader while slow, large messages delay all heartbeats', async () => {
   const cluster = startCluster();
   const leader = await cluster.leader();
   const { term } = leader.server.backend.raft;

@@ -99,7 +99,7 @@ describe('sending a snapshot', () => {
     await a.events.until('snapshot to b arrived');
   });
 
-  it('aborts on close, even while it waits for the handshake', async () => {
+  it('is aborted when the transport closes, even during the handshake', async () => {
     // The clock never advances, so the handshake timeout cannot close the connection.
     const a = await startPeer('a', { clock: new ManualClock() });
     const silent = await listenRaw();

@@ -31,7 +31,7 @@ it('serves a real etcd’s data from a sibling directory, and backs it up with e
   expect(restored.child.exitCode).toBeNull();
 });
 
-it('logs a removed member’s imported directories, not those of the real etcd', async () => {
+it('names the imported directories, not etcd’s originals, when the member is removed', async () => {
   await using directory = await temporaryDirectory();
   const [firstPlan, secondPlan] = await planCluster(directory.path, ['one', 'two']);
   const [dataDir, walDir] = [join(directory.path, 'one'), join(directory.path, 'log')];

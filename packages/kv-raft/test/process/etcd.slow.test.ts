@@ -70,7 +70,7 @@ describe('etcd with a configuration file', () => {
     );
   });
 
-  it('serves health checks and metrics, and nothing else on the metrics URL', async () => {
+  it('serves only health checks and metrics on the metrics URL', async () => {
     using client = new V3Client(url);
     await client.call('leaseRevoke', { id: 5n }).catch(() => undefined);
 
@@ -104,14 +104,17 @@ describe('etcd startup errors', () => {
     ['UTF-16LE', Buffer.from(`\uFEFF${yaml}`, 'utf16le')],
     ['UTF-16BE', Buffer.from(`\uFEFF${yaml}`, 'utf16le').swap16()],
     ['CR line endings', Buffer.from(yaml.replaceAll('\n', '\r'))],
-  ])('parses a configuration file with %s up to its last setting', async (_scenario, bytes) => {
-    const file = join(createTestDir(), 'etcd.yml');
-    writeFileSync(file, bytes);
-    await using server = spawnEtcd('--config-file', file);
+  ])(
+    'reads a configuration file with %s, and reports its invalid setting',
+    async (_scenario, bytes) => {
+      const file = join(createTestDir(), 'etcd.yml');
+      writeFileSync(file, bytes);
+      await using server = spawnEtcd('--config-file', file);
 
-    expect(await server.waitForExit()).toBe(1);
-    expect(server.stderr()).toContain('-bcrypt-cost=99 is invalid');
-  });
+      expect(await server.waitForExit()).toBe(1);
+      expect(server.stderr()).toContain('-bcrypt-cost=99 is invalid');
+    },
+  );
 
   it.each([
     [

@@ -66,7 +66,7 @@ describe('etcd2 startup errors', () => {
     });
   });
 
-  it('exits with 1 or falls back to a proxy, as configured, if the discovery token is full', async () => {
+  it('follows -discovery-fallback (exit or proxy) if the discovered cluster is full', async () => {
     await using directory = await temporaryDirectory();
     const [plan] = await planCluster(directory.path, ['first']);
     await using first = spawnEtcd2(plan!.args);
@@ -110,7 +110,7 @@ describe('etcd2 startup errors', () => {
     expect(first.child.exitCode).toBeNull();
   });
 
-  it('exits with 1 if another process uses the data directory, which keeps running', async () => {
+  it('exits with 1 if another process is using the data directory', async () => {
     await using directory = await temporaryDirectory();
     const args = singleMemberArgs(directory.path);
     await using first = spawnEtcd2(args);
@@ -124,7 +124,7 @@ describe('etcd2 startup errors', () => {
 });
 
 describe('etcd2 shutdown', () => {
-  it('shuts down cleanly on SIGTERM and SIGINT, dies from the signal, and keeps its data', async () => {
+  it('shuts down on SIGTERM and SIGINT without losing data', async () => {
     await using directory = await temporaryDirectory();
     const [plan] = await planCluster(directory.path, ['one']);
     const signalNames = { SIGTERM: 'terminated', SIGINT: 'interrupt' } as const;

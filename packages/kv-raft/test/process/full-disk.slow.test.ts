@@ -87,7 +87,7 @@ describe.each([
   ['ext4', '', `${loopbackPrefix}.3`],
 ] as const)('a member on a full %s (%s)', { concurrent: true }, (fsType, options, address) => {
   it.skipIf(unavailable[fsType])(
-    'rejects writes, keeps acknowledged ones across a restart, and resumes when there is space',
+    'rejects writes until space is freed, and loses no acknowledged write',
     async () => {
       await using directory = await temporaryDirectory();
       await using disk = await mountDisk(directory.path, fsType, options);

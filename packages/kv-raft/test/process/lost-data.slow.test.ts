@@ -10,7 +10,7 @@ import { temporaryDirectory } from '../support/member.js';
 
 const pollOptions = { clock: systemClock, timeoutMs: 30_000 };
 
-it('exits on every restart rather than elect a peer that lacks writes it had acknowledged', async () => {
+it('a member that lost its data exits instead of helping to elect a stale peer', async () => {
   await using directory = await temporaryDirectory();
   const [upToDate, stale, wiped] = await planCluster(directory.path, ['leads', 'stale', 'empty']);
   {

@@ -72,7 +72,7 @@ describe('compatibility of v2 data with an older release', () => {
 });
 
 describe('compatibility of v3 data with an older release', () => {
-  it('accepts v3 writes before all members have started, then rejects the older release with a reason', async () => {
+  it('rejects a peer that runs an older release once the cluster has v3 data', async () => {
     const { dir, releasedProgram } = await prepare();
     const [firstPlan, secondPlan, thirdPlan] = await planCluster(dir, ['a', 'b', 'c']);
     const servers = [firstPlan!, secondPlan!].map(({ args }) =>

@@ -45,7 +45,7 @@ async function put(url: string): Promise<void> {
 }
 
 describe('etcd readiness', () => {
-  it('has a leader, its name and all keys when ready, also after a full restart and as a new member', async () => {
+  it('has a leader and up-to-date data when ready, after a start, restart or join', async () => {
     await using directory = await temporaryDirectory();
     const plan = await planCluster(directory.path, ['a', 'b', 'c', 'd']);
     const founders = plan.slice(0, 3);
@@ -75,7 +75,7 @@ describe('etcd readiness', () => {
     expect(await readStateWhenReady(newcomer, newServer)).toEqual([true, true, ['v']]);
   });
 
-  it('only serves health checks until there is a quorum', async () => {
+  it('serves only health checks until there is a quorum', async () => {
     await using directory = await temporaryDirectory();
     const [a, b] = (await planCluster(directory.path, ['a', 'b'])) as [
       ClusterMember,
@@ -113,7 +113,7 @@ describe('etcd readiness', () => {
   });
 });
 
-it('etcd2 serves clients without a leader, like etcd 2.3, but reports ready only once there is one', async () => {
+it('etcd2 serves clients before there is a leader, but does not report ready yet', async () => {
   await using directory = await temporaryDirectory();
   const [a, b] = await planCluster(directory.path, ['a', 'b']);
   await using serverA = spawnEtcd2(a!.args);

@@ -179,7 +179,7 @@ describe('real clients when the leader is killed', () => {
   );
 
   it.runIf(nodeEtcdFound)(
-    'loses no acknowledged write of node-etcd, whose watcher sees all writes in order',
+    'loses no acknowledged write or watch event of node-etcd',
     async () => {
       const result = await runWithLeaderKill(roundsPerRun, process.execPath, 'node-etcd.cjs');
 

@@ -239,16 +239,16 @@ describe('--initial-data and snapshot restore', () => {
       /contains v3 keys: start all .* -enable-v3/,
     ],
   ])('rejects initial data %s, and creates no member', async (_scenario, path, message) => {
-    const startPromise = startWithDataDir(tempPath('refused'), ['--initial-data', path()]);
+    const startPromise = startWithDataDir(tempPath('rejected'), ['--initial-data', path()]);
 
     await expect(startPromise).rejects.toMatchObject({
       code: 'E_INITIAL_DATA',
       message: expect.stringMatching(message) as string,
     });
-    expect(existsSync(join(tempPath('refused'), 'member'))).toBe(false);
+    expect(existsSync(join(tempPath('rejected'), 'member'))).toBe(false);
   });
 
-  it('derives the cluster ID from the data, so members with different data cannot join each other', async () => {
+  it('derives the same cluster ID from the same data, and another from different data', async () => {
     const restoreClusterId = async (name: string, ...args: string[]): Promise<string> => {
       let log = '';
       const code = await runRestore([dataDirArg(name), ...args], (text) => (log += text));
@@ -279,7 +279,7 @@ describe('--initial-data and snapshot restore', () => {
     ];
     const members = [
       await startWithDataDir(tempPath('bumped'), ['--enable-v3']),
-      await startWithDataDir(tempPath('begun'), initialDataArgs),
+      await startWithDataDir(tempPath('seeded'), initialDataArgs),
     ];
 
     expect(result.code, result.stderr).toBe(0);
@@ -304,7 +304,7 @@ describe('--initial-data and snapshot restore', () => {
     [['--bump-revision', '7'], '--bump-revision needs --mark-compacted'],
     [['--mark-compacted'], '--mark-compacted needs --bump-revision N'],
     [['--bump-revision=-1', '--mark-compacted'], 'invalid value "-1" for --bump-revision'],
-  ])('rejects %j', async (args, message) => {
+  ])('exits with 2 for the restore flags %j', async (args, message) => {
     const result = await restoreInProcess(snapshotPath, dataDirArg('never'), ...args);
 
     expect(result.code).toBe(2);
@@ -363,7 +363,7 @@ describe('--initial-data and snapshot restore', () => {
     expect(readdirSync(directory.path)).toEqual(filesBefore);
   });
 
-  it('restores a file without a hash with --skip-hash-check, into a separate WAL directory', async () => {
+  it('restores a snapshot that has no hash if --skip-hash-check is set', async () => {
     const hashlessPath = tempPath('copy.db');
     copyFileSync(snapshotPath, hashlessPath);
     truncateSync(hashlessPath, statSync(hashlessPath).size - 32);

@@ -117,7 +117,7 @@ describe('a second member on the same data directory', () => {
     expect(second.stderr()).toContain(`${lockedMessage} ${first.child.pid ?? 0}.`);
   });
 
-  it('opens a copy of the directory, even with a lock from a previous boot', async () => {
+  it('starts on a copy of the directory despite the copied lock files', async () => {
     await using directory = await temporaryDirectory();
     const [firstPlan, secondPlan] = await planRivals(directory.path, 2);
     const first = spawnEtcd2(firstPlan!.args);

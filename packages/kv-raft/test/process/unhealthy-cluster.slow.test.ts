@@ -137,7 +137,7 @@ it.runIf(hasEtcd)(
   },
 );
 
-it('Corral rejects the same changes, and counts a paused member as healthy until it exits', async () => {
+it('Corral rejects unsafe membership changes once a member has exited, but not while it is paused', async () => {
   const { plan, started } = await startCluster(startCorral);
   using firstClient = new V3Client(plan[0]!.url);
   await waitForProbeOutcome(firstClient, 'done');

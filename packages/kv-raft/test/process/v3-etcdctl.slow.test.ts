@@ -70,7 +70,7 @@ describe.runIf(hasEtcdctl)('etcdctl 3.4', () => {
     expect(files.some((bytes) => bytes.includes(password))).toBe(false);
   });
 
-  it('keeps all acknowledged writes and continues when the leader is killed', async () => {
+  it('keeps acknowledged writes and stays available when the leader is killed', async () => {
     await etcdctl(plan, 'put', 'kept', 'before');
     const leaderIndex = await findLeaderIndex();
 

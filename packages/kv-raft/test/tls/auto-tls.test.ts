@@ -12,7 +12,7 @@ import { ensureAutoTlsCertificate } from '@corral/server-kit';
 import { etcd } from '../../src/config/flags.js';
 import { startFromArgs, temporaryDirectory } from '../support/member.js';
 
-it('generates a certificate for its hosts, reuses it, and renews it after it expires', async () => {
+it('reuses its generated certificate until it expires, then renews it', async () => {
   await using directory = await temporaryDirectory();
   const urls = ['https://127.0.0.1:1', 'https://a.example:2', 'https://[fd00::1:2]:3'];
   const getCertificate = (now: number): X509Certificate => {
@@ -37,7 +37,7 @@ it('generates a certificate for its hosts, reuses it, and renews it after it exp
   expect(renewed.serialNumber).not.toBe(first.serialNumber);
 });
 
-it('forms a cluster and serves clients that do not verify the certificate', async () => {
+it('forms a cluster and serves clients using only self-signed certificates', async () => {
   await using directory = await temporaryDirectory();
   const ports = await freePorts(2);
   const members = ports.map((port, i) => ({ name: `n${i}`, peer: `https://127.0.0.1:${port}` }));

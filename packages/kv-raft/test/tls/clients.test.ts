@@ -176,7 +176,7 @@ describe.runIf(hasOpenssl)('https on the client port', () => {
     });
   });
 
-  it('works alongside http, and an unfinished handshake does not delay shutdown', async () => {
+  it('shuts down without waiting for an unfinished TLS handshake', async () => {
     const member = await startTlsMember([
       '-listen-client-urls',
       'https://127.0.0.1:0,http://127.0.0.1:0',
@@ -316,7 +316,7 @@ describe.runIf(hasOpenssl)('-client-cert-auth', () => {
 });
 
 describe.runIf(hasOpenssl)('changed certificate files', () => {
-  it('are reloaded, and an invalid change is logged while the old certificate stays in use', async () => {
+  it('are reloaded once valid, and the old certificate is used until then', async () => {
     await using member = await startTlsMember();
     const renewed = member.ca.issue('renewed');
 
@@ -344,7 +344,7 @@ describe.runIf(hasOpenssl)('changed certificate files', () => {
     expect(after.subject.CN).toBe('renewed');
   });
 
-  it('revoke the trust in a CA that was removed', async () => {
+  it('make the member reject clients of a CA that was removed', async () => {
     await using member = await startTlsMember(['-client-cert-auth']);
     const newCa = otherCa!;
     const [oldPair, newPair] = [member.ca.issue('old'), newCa.issue('fresh')];

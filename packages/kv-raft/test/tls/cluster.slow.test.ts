@@ -170,7 +170,7 @@ describe.runIf(hasOpenssl)('an https-only cluster', () => {
     expect(rejected).toBeUndefined();
   });
 
-  it('is served by a proxy that presents the peer certificate', async () => {
+  it('is reachable through a proxy that authenticates with the peer certificate', async () => {
     await using fixture = await createFixture();
     const [a] = (await planMembers(['a'])) as [MemberPlan];
     await startMember(fixture, a, [a]);

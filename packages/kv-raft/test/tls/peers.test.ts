@@ -120,7 +120,7 @@ const invalidCertificates: readonly {
 
 describe.runIf(hasOpenssl)('peer certificate checks', () => {
   it.each(invalidCertificates.filter(({ asListener }) => asListener !== undefined))(
-    'fail to dial a peer whose certificate $label, and log why',
+    'reject a listening peer whose certificate $label',
     async ({ issue, asListener }) => {
       const a = await startPeer('a', { tls: createTlsFiles(ca!.issue('a')) });
       const b = await startPeer('b', { tls: createTlsFiles(issue(), { clientCertAuth: false }) });
@@ -148,7 +148,7 @@ describe.runIf(hasOpenssl)('peer certificate checks', () => {
       b.transport.setPeers([{ id: 'a', peerUrls: [a.url] }]);
       const reason = await Promise.race([
         waitForLogReason(tlsLog, 'rejected connection'),
-        waitForLogReason(a.log, 'refused a peer'),
+        waitForLogReason(a.log, 'rejected a peer'),
       ]);
 
       expect(reason).toMatch(asDialer!);
@@ -157,7 +157,7 @@ describe.runIf(hasOpenssl)('peer certificate checks', () => {
     },
   );
 
-  it('reject a client-only certificate from an unknown member ID too', async () => {
+  it('reject a client-only certificate even from a peer that is not a known member', async () => {
     const a = await startPeer('a', { tls: createTlsFiles(ca!.issue('a')) });
     const dialerTls = createTlsFiles(ca!.issue('client', { usage: 'clientAuth' }));
     const b = await startPeer('b', {
@@ -165,7 +165,7 @@ describe.runIf(hasOpenssl)('peer certificate checks', () => {
     });
 
     b.transport.setPeers([{ id: 'a', peerUrls: [a.url] }]);
-    const reason = await waitForLogReason(a.log, 'refused a peer');
+    const reason = await waitForLogReason(a.log, 'rejected a peer');
 
     expect(reason).toMatch(/is for clients only/);
     expect(a.events.lines).toEqual([]);

@@ -31,7 +31,7 @@ const unlockedMessage = 'Unlocked existing lock for this machine';
 
 describe('locksmithd main loop', () => {
   it('releases the lock that the machine held before its reboot', async () => {
-    await lock.lock('own', 'a reboot');
+    await lock.lock('self', 'a reboot');
 
     const { messages } = startDaemon(cluster().client);
 
@@ -39,10 +39,10 @@ describe('locksmithd main loop', () => {
     expect(await cluster().value(lockKey)).toBe('{"semaphore":1,"max":1,"holders":[]}');
   });
 
-  it('leaves the lock to the program that owns it, and reboots after its release', async () => {
+  it('waits for another program that holds the lock for this machine to release it', async () => {
     // "corral upgrade" takes over the slot that the machine already holds.
-    await lock.lock('own', 'a reboot');
-    await lock.lock('own', 'an upgrade', { releasedBy: 'corral upgrade' });
+    await lock.lock('self', 'a reboot');
+    await lock.lock('self', 'an upgrade', { releasedBy: 'corral upgrade' });
 
     const daemon = startDaemon(cluster().client);
     const heldMessage = 'corral upgrade holds the lock for this machine';
@@ -53,14 +53,14 @@ describe('locksmithd main loop', () => {
       expect(daemon.messages()).toEqual([heldMessage, `${waitingMessage}. Retrying in 10s.`]),
     );
 
-    expect([daemon.reboots(), await listHolders()]).toEqual([0, ['own']]);
-    await lock.unlock('own');
+    expect([daemon.reboots(), await listHolders()]).toEqual([0, ['self']]);
+    await lock.unlock('self');
     await waitFor(() => expect(daemon.clock.pendingTimers).toBe(1));
     await daemon.clock.advance(10_000);
     await waitForReboot(daemon);
   });
 
-  it('reboots only once an update needs a reboot', async () => {
+  it('does not reboot until an update requires it', async () => {
     const daemon = startDaemon(cluster().client);
     daemon.updates.change('UPDATE_STATUS_DOWNLOADING');
     daemon.updates.change('UPDATE_STATUS_FINALIZING');
@@ -72,9 +72,9 @@ describe('locksmithd main loop', () => {
     await waitForReboot(daemon);
 
     expect(daemon.states).toEqual(['running', 'reboot-planned', 'rebooting']);
-    expect(await listHolders()).toEqual(['own']);
+    expect(await listHolders()).toEqual(['self']);
     await daemon.stop();
-    expect(await listHolders()).toEqual(['own']);
+    expect(await listHolders()).toEqual(['self']);
   });
 
   it('reboots without the lock if locking is disabled', async () => {
@@ -87,7 +87,7 @@ describe('locksmithd main loop', () => {
     expect(await listHolders()).toEqual(['m1']);
   });
 
-  it('waits for the lock, warns once, and reboots as soon as it is free', async () => {
+  it('reboots as soon as another machine releases the lock', async () => {
     await lock.lock('m1', 'a reboot');
     const daemon = startDaemon(cluster().client);
     daemon.updates.needReboot();
@@ -142,7 +142,7 @@ describe('locksmithd main loop', () => {
     );
 
     await daemon.clock.advance(299_000);
-    expect([daemon.reboots(), await listHolders()]).toEqual([0, ['own']]);
+    expect([daemon.reboots(), await listHolders()]).toEqual([0, ['self']]);
     await daemon.clock.advance(1_000);
 
     await waitForReboot(daemon);
@@ -151,13 +151,13 @@ describe('locksmithd main loop', () => {
   it('releases the lock if the update is canceled or the daemon stops before the reboot', async () => {
     const daemon = startDaemon(cluster().client, { hasLogins: true });
     daemon.updates.needReboot();
-    await waitFor(async () => expect(await listHolders()).toEqual(['own']));
+    await waitFor(async () => expect(await listHolders()).toEqual(['self']));
 
     daemon.updates.change('UPDATE_STATUS_IDLE');
     await waitFor(async () => expect(await listHolders()).toEqual([]));
     expect(daemon.messages()).toContain('A reboot is no longer needed.');
     daemon.updates.needReboot();
-    await waitFor(async () => expect(await listHolders()).toEqual(['own']));
+    await waitFor(async () => expect(await listHolders()).toEqual(['self']));
     await daemon.stop();
 
     expect([daemon.reboots(), await listHolders()]).toEqual([0, []]);
@@ -175,7 +175,7 @@ describe('locksmithd main loop', () => {
     await daemon.clock.advance(300_000);
 
     await waitFor(() => expect(daemon.reboots()).toBe(2));
-    expect(await listHolders()).toEqual(['own']);
+    expect(await listHolders()).toEqual(['self']);
   });
 
   it('retries while etcd is unreachable, and logs the error only once', async () => {
@@ -213,7 +213,7 @@ describe('reboot windows', () => {
   const hourMs = 3_600_000;
 
   it('waits for the window to open without holding the lock', async () => {
-    await lock.lock('own', 'a reboot');
+    await lock.lock('self', 'a reboot');
     const daemon = startDaemon(cluster().client, { clock: clockAtNoon(), window: ['14:00', '1h'] });
     daemon.updates.needReboot();
     await waitFor(() =>

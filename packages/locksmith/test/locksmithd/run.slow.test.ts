@@ -53,7 +53,7 @@ function startLocksmithd(
     clock: systemClock,
     prng: randomPrng(),
     signal: stopController.signal,
-    machineId: () => 'own',
+    machineId: () => 'self',
     machine: {
       warnLogins: () => Promise.resolve(false),
       reboot: () => {
@@ -194,7 +194,7 @@ describe('locksmithd strategies', () => {
 
     expect(readStateFile()).toContain('\nSTATE=rebooting\n');
     expect((await createLock('web').status()).holders[0]).toMatchObject({
-      id: 'own',
+      id: 'self',
       note: { reason: 'locksmithd reboots it after an update' },
     });
     daemon.terminate();
@@ -204,7 +204,7 @@ describe('locksmithd strategies', () => {
     ]);
   });
 
-  it('reboots without etcd with the default strategy "reboot"', async () => {
+  it('does not use etcd with the default strategy, "reboot"', async () => {
     const daemon = startLocksmithd({ LOCKSMITHD_ETCD_CAFILE: '/nowhere/ca.pem' });
 
     saveStatus(daemon.statusFile, needRebootStatus);

@@ -60,7 +60,7 @@ export function startDaemon(
     readonly reboot?: () => Promise<void>;
   } = {},
 ): TestDaemon {
-  const { id: machineId = 'own', clock = new ManualClock(), isLocking = true } = options;
+  const { id: machineId = 'self', clock = new ManualClock(), isLocking = true } = options;
   const logger = new RecordingLog();
   const updates = new FakeUpdates();
   const states: string[] = [];

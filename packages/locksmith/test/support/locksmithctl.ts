@@ -27,7 +27,7 @@ export async function locksmithctl(
     signal: new AbortController().signal,
     isRoot: true,
     statusFile: '/dev/null/status',
-    machineId: () => 'own',
+    machineId: () => 'self',
     runProgram: (argv) => {
       programs.push(argv.join(' '));
       return Promise.resolve(0);

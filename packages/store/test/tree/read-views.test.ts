@@ -12,7 +12,7 @@ function createFiles(count: number): TreeNode[] {
 }
 
 describe('read views', () => {
-  it('saves each changed node once for all views, and evicts the oldest views past the limit', () => {
+  it('saves a changed node only once, and evicts the views that exceed the memory limit', () => {
     const readViews = new ReadViewRegistry(5_000);
     const evicted: string[] = [];
     readViews.open(() => evicted.push('first'));
@@ -29,7 +29,7 @@ describe('read views', () => {
     third.close();
   });
 
-  it('does not evict a view for bytes saved before it opened, or a view without onLost', () => {
+  it('evicts only views with onLost, and only for bytes saved since they were opened', () => {
     const readViews = new ReadViewRegistry(5_000);
     const evicted: string[] = [];
     const snapshot = readViews.open();

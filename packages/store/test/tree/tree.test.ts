@@ -34,7 +34,7 @@ describe('RemovedNames', () => {
     expect(removeDirectoryWith(['a/d', 'y/c'])?.includes('y/c')).toBe(true);
   });
 
-  it('is not created for an empty directory', () => {
+  it('is not created when the removed directory is empty', () => {
     const tree = new Tree([]);
     const node = tree.makeDirectories('/top', 1);
     expect(node === undefined ? '' : tree.detach(node)).toBeUndefined();

@@ -24,7 +24,7 @@ function createFilledHistory(capacity: number, from: number, to: number): EventH
 }
 
 describe('EventHistory', () => {
-  it('starts empty, with no index too old to watch', () => {
+  it('starts empty, with an oldest index of 1', () => {
     const history = new EventHistory(3);
     expect([history.isEmpty, history.oldestIndex, history.lastIndex]).toEqual([true, 1, 0]);
     expect(history.at(1)).toBeUndefined();
@@ -39,7 +39,7 @@ describe('EventHistory', () => {
     [4, 100, 102],
     [4, 100, 117],
     [1, 1, 9],
-  ])('keeps at most the newest %d of events %d to %d', (capacity, from, to) => {
+  ])('with a capacity of %d, keeps the newest of events %d to %d', (capacity, from, to) => {
     const history = createFilledHistory(capacity, from, to);
     const oldest = Math.max(from, to - capacity + 1);
     const expected = Array.from({ length: to - oldest + 1 }, (_, i) => oldest + i);

@@ -11,7 +11,7 @@ function createWatcher(path: string, recursive: boolean): HubWatcher {
 }
 
 describe('WatchHub', () => {
-  it('shares path segments between watchers and frees them with the last one', () => {
+  it('frees a shared path segment only when its last watcher closes', () => {
     const hub = new WatchHub();
     const watchers = ['/', '/a', '/a/b', '/a/b/c', '/a/x', '/d'].flatMap((path) => [
       createWatcher(path, true),

@@ -62,7 +62,7 @@ describe('watchers during a restore', () => {
     return { leader, follower };
   }
 
-  it('delivers missed events once and continues without a gap', () => {
+  it('receive the events that the snapshot adds, without gaps or duplicates', () => {
     const { leader, follower } = createStores(10);
     const streaming = startWatch(follower, '/k', { since: 1 });
     const fromFuture = startWatch(follower, '/k', { since: 4 });
@@ -80,7 +80,7 @@ describe('watchers during a restore', () => {
     expect(follower.stats().watchers).toBe(3);
   });
 
-  it('closes watchers that would miss events, and calls onLost', () => {
+  it('are closed with onLost if the restored history lacks events that they need', () => {
     const { leader, follower } = createStores(3);
     const overtaken = startWatch(follower, '/k');
     const fromFuture = startWatch(follower, '/k', { since: 9 });
@@ -97,7 +97,7 @@ describe('watchers during a restore', () => {
     expect(follower.stats().watchers).toBe(2);
   });
 
-  it('does not redeliver indexes after a restore to an older index', () => {
+  it('receive no index twice after a restore to an older index', () => {
     const { leader, follower } = createStores(10);
     follower.apply(set('/k', 'only here'));
     const { received } = startWatch(follower, '/k');

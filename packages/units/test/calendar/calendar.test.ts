@@ -77,7 +77,7 @@ describe('nextElapse', () => {
     },
   );
 
-  it('returns the first matching time after the given one', () => {
+  it('agrees with a minute-by-minute search on random calendar expressions', () => {
     const range = (to: number) =>
       fc
         .tuple(fc.integer({ min: 0, max: to }), fc.integer({ min: 0, max: to }), fc.integer())

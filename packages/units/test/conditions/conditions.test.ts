@@ -28,7 +28,7 @@ it("meets ConditionFirstBoot= only on a node's first boot", async () => {
   expect(node.reasonOf('b.service')).toBeUndefined();
 });
 
-it('does not count a boot as the first if the node has data from before the boot marker existed', async () => {
+it('does not report a first boot if the node has etcd data but no boot marker', async () => {
   await using node = nodeWithCondition('ConditionFirstBoot=yes');
   node.writeFile('var/lib/etcd2/member/wal/0.wal', '');
 
@@ -93,7 +93,7 @@ it.each(['ConditionNeedsUpdate=/etc', 'ConditionNeedsUpdate=!/etc', 'AssertCrede
 );
 
 it.each(['ConditionPathExists=|/none', 'ConditionCredential=|x'])(
-  'starts a unit if one "|" condition is met, despite %s',
+  'starts a unit if one of its "|" conditions is met, even with %s',
   async (otherCondition) => {
     await using node = nodeWithCondition(`${otherCondition}\nConditionUser=|root`);
 

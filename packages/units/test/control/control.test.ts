@@ -72,7 +72,7 @@ describe('control socket', () => {
     expect(received.length).toBeLessThan(10_000);
   });
 
-  it('reports that the supervisor is unreachable', async () => {
+  it('fails with E_UNIT_MANAGER if the supervisor is unreachable', async () => {
     const node = await serveTestNode();
     const { units } = node.control;
     await node[Symbol.asyncDispose]();
@@ -140,7 +140,7 @@ describe('control socket', () => {
       ['b.service'],
       { error: { code: 'E_UNIT_START', message: 'Unit b.service not found.' } },
     ],
-  ])('keeps the wire format for other versions: %s %j returns %j', async (call, args, expected) => {
+  ])('keeps the wire format compatible: %s %j returns %j', async (call, args, expected) => {
     await using node = await serveTestNode();
     node.writeUnit('a.service', '[Service]\nExecStart=/a\n');
     const form: CallCodec = {
@@ -159,7 +159,7 @@ describe('unit files over the control socket', () => {
   const wantsLink = '/systemd/system/multi-user.target.wants/a.service';
   const source = '/etc/systemd/system/a.service';
 
-  it('enables and disables a unit, reporting each link once', async () => {
+  it('enables and disables a unit, and reports only the links that changed', async () => {
     await using node = await serveTestNode();
     const { files } = node.control;
     node.writeUnit('a.service', text);
@@ -176,7 +176,7 @@ describe('unit files over the control socket', () => {
     expect(await files.stateOf('a.service')).toBe('enabled-runtime');
   });
 
-  it('masks a unit only if that overwrites no file', async () => {
+  it('masks and unmasks a unit, but never overwrites an existing unit file', async () => {
     await using node = await serveTestNode();
     const { files } = node.control;
     node.writeUnit('a.service', text);
@@ -213,7 +213,7 @@ describe('unit files over the control socket', () => {
 });
 
 describe('logs over the control socket', () => {
-  it('reads from an offset, from the end, and from the start if the log was truncated', async () => {
+  it('reads from a positive or negative offset, and restarts at 0 for an offset past the end', async () => {
     await using node = await serveTestNode();
     node.writeFile('logs/a.service.log', 'one\ntwo\n');
     const { logs } = node.control;

@@ -18,7 +18,7 @@ it.each(['a.service', 'a.service.d/10.conf'])('rejects %s if it exceeds 4 MiB', 
   );
 });
 
-it('loads a drop-in with more options and names than a function call can take as arguments', async () => {
+it('loads a drop-in with 200,000 entries without overflowing the call stack', async () => {
   await using node = createTestNode();
   node.writeFile('etc/systemd/system/a.service', service);
   const names = `[Unit]\nAfter=${'a '.repeat(200_000)}\n`;

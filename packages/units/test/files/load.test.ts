@@ -23,7 +23,7 @@ describe('loadUnit', () => {
     expect([before, loadValues(node.path, 'a.service', 'x')]).toEqual([['run'], ['etc']]);
   });
 
-  it('merges drop-ins from all directories by file name, preferring the earlier directory for equal names', async () => {
+  it('applies drop-ins in file name order, and lets /etc override one of the same name', async () => {
     await using node = createTestNode();
     node.writeFile('usr/lib/systemd/system/a.service', '[Service]\nx=0\n');
     node.writeFile('run/systemd/system/a.service.d/20.conf', '[Service]\nx=20run\n');
@@ -35,7 +35,7 @@ describe('loadUnit', () => {
     expect(loadValues(node.path, 'a.service', 'x')).toEqual(['0', '10', '20run', '30etc']);
   });
 
-  it('loads an instance from its template, with the drop-ins of both', async () => {
+  it('loads an instance from its template, and applies the drop-ins of both', async () => {
     await using node = createTestNode();
     node.writeUnit('a@.service', '[Service]\nx=t\n');
     node.writeUnit('a@.service.d/1.conf', '[Service]\nx=d\n');
@@ -56,7 +56,7 @@ describe('loadUnit', () => {
   });
 
   it.each(['../../../secret.service', '..', '', 'a/b.service'])(
-    'does not find a unit by the name %j',
+    'returns not-found for the invalid name %j',
     async (name) => {
       await using node = createTestNode();
       node.writeFile('secret.service', '[Service]\nx=1\n');
@@ -106,7 +106,7 @@ describe('resolving a path inside a root', () => {
 });
 
 describe('enableUnit', () => {
-  it('links a template only if it has a DefaultInstance=', async () => {
+  it('links a template under its DefaultInstance=, and not at all without one', async () => {
     await using node = createTestNode();
     node.writeUnit('a@.service', '[Install]\nWantedBy=%p.target\nDefaultInstance=x\n');
     node.writeUnit('b@.service', '[Install]\nWantedBy=b.target\n');

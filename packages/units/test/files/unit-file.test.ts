@@ -38,7 +38,7 @@ describe('parseUnitFile', () => {
       ['2 [A] ExecStart=/a'],
       'a.service:3: "b c" is ignored: it is not KEY=VALUE. The previous line may be missing a trailing \\',
     ],
-  ])('parses %j as %j and warns: %s', (text, expected, warning) => {
+  ])('parses %j as %j with the warning: %s', (text, expected, warning) => {
     const ignored: string[] = [];
     parseUnitFile(text, 'a.service', (message) => ignored.push(message));
 

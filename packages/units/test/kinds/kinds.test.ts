@@ -20,7 +20,7 @@ async function readStates({ supervisor }: FakeNode, name: string): Promise<strin
 }
 
 describe('target units', () => {
-  it('starts the units that it wants and requires, and becomes active after them', async () => {
+  it('starts its Wants= and Requires= units before it becomes active', async () => {
     await using node = nodeWithUnits({
       'app.target': '[Unit]\nRequires=db.service\nWants=web.service',
       'db.service': '',
@@ -46,7 +46,7 @@ describe('target units', () => {
     expect(node.reasonOf('app.target')).toBe('Unit none.service not found.');
   });
 
-  it('stops with its PartOf= units when a conflicting target starts', async () => {
+  it('stops a target and its PartOf= units when a conflicting target starts', async () => {
     await using node = nodeWithUnits({
       'day.target': '[Unit]\nWants=a.service\nConflicts=night.target',
       'night.target': '[Unit]\nWants=b.service',
@@ -63,7 +63,7 @@ describe('target units', () => {
     expect(node.stateOf('b.service')).toBe('active');
   });
 
-  it('is always active without a file, and starts the units that are wanted by it', async () => {
+  it('treats a target without a file as active, and starts its WantedBy= units', async () => {
     await using node = nodeWithUnits({ 'a.service': '[Install]\nWantedBy=network.target' });
     await node.supervisor.manager.enable('a.service', { runtime: false });
 
@@ -73,7 +73,7 @@ describe('target units', () => {
   });
 });
 
-it('lets an agent load, start and unload a timer with its service', async () => {
+it('loads, starts and unloads a timer through the UnitManager interface', async () => {
   await using node = nodeWithUnits({});
   const { manager } = node.supervisor;
   const changes: string[] = [];
@@ -107,7 +107,7 @@ it.each([
   ['web.slice', 'process nodes have no control groups; use --runtime docker'],
   ['web.scope', 'scopes are created only by programs, and process nodes have no control groups'],
   ['dev-sda.device', 'process nodes have no devices'],
-])('skips %s and the units that require it, with the reason', async (name, reason) => {
+])('skips the unsupported unit %s and any unit that requires it', async (name, reason) => {
   await using node = nodeWithUnits({ 'a.service': `[Unit]\nRequires=${name}` });
 
   expect(await node.supervisor.start(name)).toBe('skipped');

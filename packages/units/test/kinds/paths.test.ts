@@ -31,7 +31,7 @@ describe('path units', () => {
     ['PathExistsGlob=/srv/*.job', 'srv/1.job'],
     ['DirectoryNotEmpty=/srv/spool', 'srv/spool/x'],
     ['PathExists=/srv/other\nPathExists=/srv/%p', 'srv/a'],
-  ])('starts the service for as long as %s holds', async (lines, file) => {
+  ])('starts the service again after each exit while %s holds', async (lines, file) => {
     await using node = await startPathUnit(lines);
     expect(await node.countStartsAfter()).toBe(0);
     expect(await node.pathUnitState()).toBe('active waiting');
@@ -64,7 +64,7 @@ describe('path units', () => {
       'contains a file that is written',
       (node: TestNode) => node.writeFile('srv/old', '1'),
     ],
-  ])('starts the service once when the path of %s %s', async (lines, _, change) => {
+  ])('fires %s exactly once when the path %s', async (lines, _, change) => {
     await using node = await startPathUnit(lines, (node) => node.writeFile('srv/old', ''));
     expect(await node.countStartsAfter()).toBe(0);
 
@@ -128,7 +128,7 @@ it('creates the watched directories with MakeDirectory=', async () => {
   expect(() => statSync(join(node.path, 'none'))).toThrow('ENOENT');
 });
 
-it('fails with the reason when its service hits the start limit', async () => {
+it('fails a path unit when its service hits the start limit', async () => {
   await using node = await startPathUnit('PathExists=/srv/x', (node) =>
     node.writeFile('srv/x', ''),
   );
@@ -139,7 +139,7 @@ it('fails with the reason when its service hits the start limit', async () => {
   expect(node.reasonOf('a.path')).toMatch(/^a\.service does not start: .*start limit hit/);
 });
 
-it('starts nothing after the path unit or the node has been stopped', async () => {
+it('does not trigger the service after the path unit or the whole node is stopped', async () => {
   await using node = await startPathUnit('DirectoryNotEmpty=/srv');
   await node.supervisor.stop('a.path');
   mkdirSync(join(node.path, 'srv/x'), { recursive: true });

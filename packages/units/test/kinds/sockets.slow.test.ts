@@ -46,7 +46,7 @@ function fetchResponse(target: NetConnectOpts): Promise<string> {
 }
 
 describe('socket units', () => {
-  it('starts the service on a connection, and keeps the sockets open while the service is down', async () => {
+  it('starts the service on demand, and keeps listening across service restarts', async () => {
     await using node = nodeWithSocketUnit(
       `ListenStream=${port}\nListenStream=/run/%p/x.sock\nFileDescriptorName=web\nSocketMode=0600`,
     );
@@ -72,7 +72,7 @@ describe('socket units', () => {
   });
 
   it.each(['stop', 'killAll'] as const)(
-    'stops listening after %s during its start',
+    'closes the socket if %s is called while it is starting',
     async (method) => {
       await using node = nodeWithSocketUnit(`ListenStream=${port}`);
       const start = node.supervisor.start('a.socket');
@@ -100,7 +100,7 @@ describe('socket units', () => {
     await waitUntil('the datagram', isLogged);
   });
 
-  it('fails and resets waiting connections if the service does not start', async () => {
+  it('resets queued connections and fails if the service cannot start', async () => {
     await using node = nodeWithSocketUnit(
       `ListenStream=${port}`,
       'Type=oneshot\nExecStart=/bin/false',
@@ -113,7 +113,7 @@ describe('socket units', () => {
     expect(node.reasonOf('a.socket')).toMatch(/^a\.service does not start: .*start limit hit/);
   });
 
-  it("fails with the line number if the address is in use or is not the node's", async () => {
+  it('fails to start if the address is in use or does not belong to the node', async () => {
     const occupyingServer = createServer().listen(port + 1, address);
     onTestFinished(() => void occupyingServer.close());
     await using node = nodeWithSocketUnit(`ListenStream=${port}\nListenStream=${port + 1}`);
@@ -133,7 +133,7 @@ describe('socket units', () => {
   });
 });
 
-it('skips a socket with Accept=yes, naming the line, and a socket whose service is missing', async () => {
+it('skips a socket unit that has Accept=yes or whose service is missing', async () => {
   await using node = nodeWithSocketUnit(`ListenStream=${port}\nAccept=yes`);
   node.writeUnit('sshd.socket', `[Socket]\nListenStream=${port}`);
 
@@ -143,7 +143,7 @@ it('skips a socket with Accept=yes, naming the line, and a socket whose service 
   expect(node.reasonOf('sshd.socket')).toBe('Unit sshd.service not found.');
 });
 
-it('skips a socket with an Exec command, naming the line', async () => {
+it('skips a socket unit with ExecStartPre=, and reports the line', async () => {
   await using node = nodeWithSocketUnit(
     `ListenStream=${port}\nNoDelay=yes\nExecStartPre=/bin/true`,
   );
@@ -160,7 +160,7 @@ it.each([
   ['ListenSequentialPacket=/run/x', 'Corral does not open sequential packet sockets'],
   ['ListenDatagram=/run/x', 'Corral does not open Unix datagram sockets'],
   ['ListenStream=@x', 'abstract sockets belong to the host, not to a node'],
-])('skips a socket with %s, naming the line and the reason', async (line, reason) => {
+])('skips a socket unit with %s, and reports the line and the reason', async (line, reason) => {
   await using node = nodeWithSocketUnit(line);
 
   expect(await node.supervisor.start('a.socket')).toBe('skipped');

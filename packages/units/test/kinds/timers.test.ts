@@ -39,7 +39,7 @@ describe('timer units', () => {
     ],
     ["once, relative to the timer's activation", 'OnActiveSec=1min 30s', [2 * minute]],
     [
-      'once for each time relative to the boot',
+      'once each for OnBootSec= and OnStartupSec=',
       'OnBootSec=2min\nOnStartupSec=5min',
       [2 * minute, 5 * minute],
     ],
@@ -54,7 +54,7 @@ describe('timer units', () => {
       [minute, 3 * minute, 5 * minute],
     ],
     [
-      'only at the times that follow an empty assignment',
+      'only at the times set after an empty assignment resets the list',
       'OnCalendar=*:0/15\nOnActiveSec=\nOnBootSec=1h',
       [hour],
     ],
@@ -94,7 +94,7 @@ describe('timer units', () => {
     expect(node.startCount()).toBe(1);
   });
 
-  it('delays by less than RandomizedDelaySec=, and always by the same amount with FixedRandomDelay=', async () => {
+  it('adds the same random delay to every elapse with FixedRandomDelay=', async () => {
     await using node = nodeWithTimer(
       'OnCalendar=hourly\nRandomizedDelaySec=30min\nFixedRandomDelay=yes\nAccuracySec=1s',
     );
@@ -111,7 +111,7 @@ describe('timer units', () => {
     expect(new Set(delays).size).toBe(1);
   });
 
-  it('does not start a running service, and catches up as soon as it exits', async () => {
+  it('postpones an elapse until the running service has exited', async () => {
     await using node = nodeWithTimer('OnCalendar=*:0/15', '');
     await node.supervisor.start('a.timer');
 
@@ -124,7 +124,7 @@ describe('timer units', () => {
     expect(node.startCount()).toBe(2);
   });
 
-  it('catches up after boot on a time missed while the node was down, with Persistent=', async () => {
+  it('fires a Persistent= timer at boot if it was due while the node was down', async () => {
     await using node = nodeWithTimer('OnCalendar=daily\nPersistent=yes');
     await node.supervisor.manager.enable('a.timer', { runtime: false });
     await node.supervisor.boot();
@@ -154,7 +154,7 @@ describe('timer units', () => {
 });
 
 describe('a timer with no next elapse', () => {
-  it('starts counting when something else first starts its service', async () => {
+  it('schedules OnUnitActiveSec= only after the service is first started manually', async () => {
     await using node = nodeWithTimer('OnUnitActiveSec=45');
     await node.supervisor.start('a.timer');
     await node.clock.advance(hour);
@@ -182,7 +182,7 @@ describe('a timer with no next elapse', () => {
   });
 });
 
-it('starts nothing and leaves no pending clock timer after the timer unit is stopped', async () => {
+it('cancels the pending elapse when the timer unit is stopped', async () => {
   await using node = nodeWithTimer('OnCalendar=minutely');
   await node.supervisor.start('a.timer');
 
@@ -194,7 +194,7 @@ it('starts nothing and leaves no pending clock timer after the timer unit is sto
   expect(node.clock.pendingTimers).toBe(0);
 });
 
-it('starts a service that the timer names by an alias', async () => {
+it('starts a service that the timer refers to by an alias', async () => {
   await using node = nodeWithTimer(
     'OnActiveSec=1\nUnit=other.service',
     '[Install]\nAlias=other.service',
@@ -216,7 +216,7 @@ it.each([
     'OnActiveSec=1\nUnit=b.service',
     'it needs b.service, which failed: b.service has no ExecStart=',
   ],
-])('fails a timer with %j and gives the reason', async (lines, reason) => {
+])('fails to start a timer with the options %j', async (lines, reason) => {
   await using node = nodeWithTimer(lines);
   node.writeUnit('b.service', '[Service]\n');
 
@@ -240,7 +240,7 @@ it('warns about ignored timer options with their line numbers', async () => {
   ]);
 });
 
-it('shows timers in systemctl as systemd does', async () => {
+it('shows timers in systemctl list-timers, status and show', async () => {
   await using node = nodeWithTimer('OnCalendar=hourly');
   node.writeUnit('b.timer', '[Timer]\nOnUnitActiveSec=1h\nUnit=b.service\n');
   node.writeUnit('b.service', '[Service]\nExecStart=/b\n');

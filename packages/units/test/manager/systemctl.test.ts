@@ -49,7 +49,7 @@ function fakeSystemctl(results: Readonly<Record<string, ProgramResult>>) {
 }
 
 describe('the systemctl unit manager', () => {
-  it('reports units under the requested names', async () => {
+  it('reports an alias under the requested name instead of the real one', async () => {
     const { units } = fakeSystemctl({ 'systemctl --all': { code: 0, output: showOutput } });
 
     expect(await units.states(['alias.service', 'local-fs.target'])).toEqual([
@@ -89,7 +89,7 @@ describe('the systemctl unit manager', () => {
     expect(statSync(file).mode & 0o777).toBe(0o644);
   });
 
-  it('rejects a pattern without running systemctl', async () => {
+  it('rejects a glob pattern as a unit name without running systemctl', async () => {
     const { commands, units } = fakeSystemctl({});
 
     await expect(units.stop('*.service')).rejects.toMatchObject({ code: 'E_UNIT_NAME' });
@@ -97,7 +97,7 @@ describe('the systemctl unit manager', () => {
     expect(commands).toEqual([]);
   });
 
-  it('keeps the file of a unit that it cannot stop', async () => {
+  it('does not remove the unit file if unload fails to stop the unit', async () => {
     const output = 'Job for a.service canceled.\n';
     const { commands, units } = fakeSystemctl({ 'systemctl stop': { code: 1, output } });
 

@@ -87,7 +87,7 @@ describe('Environment=', () => {
     ]);
   });
 
-  it('expands each word after splitting', () => {
+  it('does not split a value that contains spaces only after expansion', () => {
     expect(parseEnvironment('A=%x', (word) => word.replace('%x', 'a b'))).toEqual([['A', 'a b']]);
   });
 });

@@ -31,7 +31,7 @@ describe('units with ignored lines', () => {
       `${unitPath}:4: [Socket] and all its options are ignored: a service has no such section`,
     ],
     [
-      'a section named like a property of every object',
+      'a section named after an Object.prototype property',
       '[Service]\nExecStart=/a\n[constructor]\nA=1\n',
       `${unitPath}:4: [constructor] and all its options are ignored: a service has no such section`,
     ],
@@ -45,7 +45,7 @@ describe('units with ignored lines', () => {
       '[Unit]\nConditionMoonPhase=full\n[Service]\nExecStart=/a\n',
       `${unitPath}:2: ConditionMoonPhase= is ignored: systemd has no such condition`,
     ],
-  ])('runs a unit with %s and warns', async (_title, text, warning) => {
+  ])('starts a unit with %s, and reports a warning', async (_title, text, warning) => {
     await using node = nodeWithUnitText(text);
 
     expect(await node.supervisor.start('a.service')).toBe('done');
@@ -55,7 +55,7 @@ describe('units with ignored lines', () => {
 });
 
 describe('conditions', () => {
-  it('finds a program that exists only on the host', async () => {
+  it('checks a system path on the host if the node does not have it', async () => {
     await using node = nodeWithUnitText(
       '[Unit]\nConditionFileIsExecutable=/bin/sh\n[Service]\nExecStart=/a\n',
     );
@@ -64,7 +64,7 @@ describe('conditions', () => {
     expect(node.warnings()).toBeUndefined();
   });
 
-  it("names the missing file and the line for a user's unit", async () => {
+  it("skips a user's unit with an unmet condition, and reports the path and the line", async () => {
     await using node = nodeWithUnitText(
       '[Unit]\nConditionPathExists=/etc/%p\n[Service]\nExecStart=/a\n',
     );
@@ -75,7 +75,7 @@ describe('conditions', () => {
     );
   });
 
-  it('reports a missing component for a unit that ships with the node', async () => {
+  it('reports an unmet condition of a built-in unit as an unavailable component', async () => {
     await using node = nodeWithUnitText('');
     const text = '[Unit]\nConditionPathExists=/usr/bin/b\n[Service]\nExecStart=/usr/bin/b\n';
     node.writeFile('usr/lib/systemd/system/b.service', text);
@@ -86,7 +86,7 @@ describe('conditions', () => {
     );
   });
 
-  it('starts a unit whose required unit has an unmet condition', async () => {
+  it('starts a unit even if a unit that it requires is skipped by a condition', async () => {
     await using node = nodeWithUnitText(
       '[Unit]\nRequires=b.service\nAfter=b.service\n[Service]\nExecStart=/a\n',
     );
@@ -97,7 +97,7 @@ describe('conditions', () => {
   });
 });
 
-it('reports a misspelled ExecStart= as the failure reason, without repeating it as a warning', async () => {
+it('reports a misspelled ExecStart= in the failure reason, but not again as a warning', async () => {
   await using node = nodeWithUnitText('[Service]\nExecStrat=/a\nFoo=1\n');
 
   expect(await node.supervisor.start('a.service')).toBe('failed');
@@ -105,7 +105,7 @@ it('reports a misspelled ExecStart= as the failure reason, without repeating it 
   expect(node.warnings()).toEqual([expect.stringMatching(/:3: Foo= .* is ignored/)]);
 });
 
-it('reports an unclosed quote with the line that opens it', async () => {
+it('reports an unclosed quote on the line where it opens', async () => {
   await using node = nodeWithUnitText(
     '[Service]\nExecStart=/bin/sh -c "while true; do\n  a=1\n  done"\n',
   );
@@ -116,7 +116,7 @@ it('reports an unclosed quote with the line that opens it', async () => {
   );
 });
 
-it('reads UTF-16, BOMs and CRLF, and rejects invalid bytes with their location', async () => {
+it('reads files with UTF-16, a BOM or CRLF, and fails on invalid UTF-8', async () => {
   await using node = nodeWithUnitText('');
   const unit = '\ufeff[Service]\r\nEnvironmentFile=/etc/names\r\nExecStart=/a ${X}\r\n';
   writeFileSync(join(node.path, unitPath), Buffer.from(unit, 'utf16le'));

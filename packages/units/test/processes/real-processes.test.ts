@@ -55,7 +55,7 @@ describe('real processes', () => {
     expect(statSync(join(node.path, 'srv/made')).mode & 0o777).toBe(0o600);
   });
 
-  it('kills the rest of the group when the main process exits', async () => {
+  it('kills the remaining processes in the group when the main process exits', async () => {
     await using node = createTestNode();
     node.writeUnit(
       'a.service',

@@ -47,7 +47,7 @@ const installSection = '[Install]\nWantedBy=multi-user.target\n';
 
 describe('systemctl on a node', () => {
   it.each(managerContractTests)(
-    'satisfies the systemctl unit manager: $name',
+    'passes the UnitManager contract through systemctlUnitManager: $name',
     async ({ check }) => {
       await using node = withPrograms(createTestNode(), systemClock);
       // `systemctlUnitManager` also runs sh and rm to write and remove unit files, so emulate those.
@@ -99,7 +99,7 @@ describe('systemctl on a node', () => {
     ['kexec', 1, 'systemctl: kexec requires systemd; use --runtime docker\n'],
     ['reboot now', 1, 'Too many arguments.\n'],
     ['--bogus', 1, "systemctl: Unknown option '--bogus'\n"],
-  ])('runs "%s" with exit code %i', async (line, code, err) => {
+  ])('runs "%s", exits with %i, and prints the expected stderr', async (line, code, err) => {
     await using node = nodeWithPrograms();
     node.writeUnit('a.service', '[Service]\nExecStart=/a\n');
     node.writeUnit('up.service', '[Service]\nExecStart=/up\n');
@@ -136,7 +136,7 @@ describe('systemctl on a node', () => {
     ['list-units --plain --no-legend --state=running', 0, 'up.service loaded active running Up\n'],
     ['list-unit-files --no-legend', 0, 'bad.service static   -\nup.service  disabled enabled\n'],
     ['cat bad', 0, '# /etc/systemd/system/bad.service\n[Service]\nType=oneshot\nExecStart=/bad\n'],
-  ])('runs "%s" with exit code %i and output %j', async (line, code, out) => {
+  ])('runs "%s", exits with %i, and prints %j', async (line, code, out) => {
     await using node = nodeWithPrograms();
     node.writeUnit(
       'up.service',
@@ -149,7 +149,7 @@ describe('systemctl on a node', () => {
     expect(await node.run(line)).toEqual({ code, out, err: '' });
   });
 
-  it('shows a unit, its files and the end of its log with status', async () => {
+  it("prints a unit's state, files and last log lines for the status command", async () => {
     await using node = nodeWithPrograms();
     node.writeUnit(
       'up.service',
@@ -177,7 +177,7 @@ ${localTime('2026-01-02T03:04:05Z')} n1 up: hello
   });
 
   it.each(['status', 'is-active *', 'start a', 'list-units', 'reset-failed'])(
-    'runs "%s" after an invalid unit name was requested',
+    'runs "%s" successfully after the boot requested an invalid unit name',
     async (line) => {
       await using node = nodeWithPrograms();
       node.writeUnit('a.service', '[Service]\nExecStart=/a\n');
@@ -233,7 +233,7 @@ describe('journalctl on a node', () => {
   const line = (second: number, msg: string): string =>
     `{"time":"2026-01-02T03:04:0${second}.000Z","level":"info","msg":"${msg}","pkg":"units"}\n`;
 
-  it('merges the logs of units by time', async () => {
+  it('merges the logs of several units in timestamp order', async () => {
     await using node = nodeWithPrograms();
     node.writeFile('logs/a.service.log', `${line(1, 'Started a.service.')}one\n`);
     node.writeFile(
@@ -270,7 +270,7 @@ describe('journalctl on a node', () => {
     });
   });
 
-  it('returns the complete last lines of a long log', async () => {
+  it('prints the last lines of a large log in full, even if they are very long', async () => {
     await using node = nodeWithPrograms();
     const long = 'é'.repeat(40_000);
     node.writeFile('logs/a.service.log', `${'x\n'.repeat(200_000)}${long}\n${long}\nend`);
@@ -278,7 +278,7 @@ describe('journalctl on a node', () => {
     expect((await node.run('journalctl -u a -n 3 -o cat')).out).toBe(`${long}\n${long}\nend\n`);
   });
 
-  it('follows logs line by line, including those of units that appear later', async () => {
+  it('follows complete lines with -f, including those of units that appear later', async () => {
     await using node = nodeWithPrograms();
     node.writeFile('logs/a.service.log', 'one\ntwo');
     const controller = new AbortController();
@@ -297,7 +297,7 @@ describe('journalctl on a node', () => {
     expect(output.out).toBe('two, three\nnew\n');
   });
 
-  it('reads a long log in chunks and each byte only once, even if a line grows', async () => {
+  it('follows a large log in bounded chunks without reading any byte twice', async () => {
     await using node = nodeWithPrograms();
     const text = `${'a line of a log\n'.repeat(100_000)}begun`;
     node.writeFile('logs/a.service.log', text);

@@ -26,7 +26,7 @@ describe('Restart=', () => {
     ['on-abnormal', '---++'],
     ['on-abort', '---++'],
     ['on-watchdog', '-----'],
-  ])('restarts with %s after these exits: %s', (policy, expected) => {
+  ])("matches systemd's restart table for Restart=%s (%s)", (policy, expected) => {
     const config = parseService(`Restart=${policy}`);
     const exits = [
       { code: 0, signal: null },
@@ -53,7 +53,7 @@ describe('Restart=', () => {
     ['on-failure', 'SuccessExitStatus=3 SIGUSR1', null, 'SIGUSR1', false],
     ['on-success', 'SuccessExitStatus=3', 3, null, true],
   ] as const)(
-    'decides on %s with %s after code %s and signal %s: restart is %s',
+    'with Restart=%s and %s, after exit code %s and signal %s, mayRestart returns %s',
     (policy, extraOption, code, signal, expected) => {
       const config = parseService(`Restart=${policy}\n${extraOption}`);
       const exit = { code, signal };
@@ -66,7 +66,7 @@ describe('Restart=', () => {
 });
 
 describe('StartLimit', () => {
-  it('allows five starts in ten seconds, and more once the window has moved', () => {
+  it('allows five starts within a sliding window of ten seconds', () => {
     const limit = new StartLimit();
     const config = parseService('');
 
@@ -193,7 +193,7 @@ describe('readService', () => {
 describe('orderUnits', () => {
   const order = (After: string[], Before: string[] = []) => ({ After, Before });
 
-  it('follows After= and Before=, and ignores unknown names', () => {
+  it('orders units by After= and Before=, and ignores unknown names', () => {
     const { predecessors, dropped } = orderUnits(
       new Map([
         ['a', order(['b', 'nowhere'])],

@@ -13,7 +13,7 @@ function readFileOrEmpty(node: TestNode, path: string): string {
   return existsSync(hostPath) ? readFileSync(hostPath, 'utf8') : '';
 }
 
-it("applies limits, priorities, directories and I/O redirection to a service's programs", async () => {
+it('applies limits, priorities, directories and I/O redirection to a service', async () => {
   await using node = createTestNode();
   node.writeFile('etc/input', 'some input\n');
   const script =

@@ -16,7 +16,7 @@ function nodeWithService(service: string) {
 }
 
 describe('Type=forking', () => {
-  it('takes the remaining process as the main one', async () => {
+  it('treats the only remaining process as the main process', async () => {
     await using node = nodeWithService('Type=forking\nExecStart=/a\nExecReload=/reload $MAINPID');
     node.processes.forkOnStart('/a', '/daemon');
     node.processes.exitOnStart('/reload', {});
@@ -46,7 +46,7 @@ describe('Type=forking', () => {
     expect((await node.status())?.mainPid).toBe(main);
   });
 
-  it('times out without a valid PIDFile=, and stops the started processes', async () => {
+  it('times out and stops its processes if PIDFile= names an unrelated process', async () => {
     await using node = nodeWithService(
       'Type=forking\nPIDFile=/run/a.pid\nTimeoutStartSec=3\nExecStart=/a',
     );
@@ -189,7 +189,7 @@ describe('ExecCondition=', () => {
     [1, 'done', 'inactive', 'exec-condition'],
     [255, 'failed', 'failed', 'exit-code'],
   ])(
-    'maps exit code %i to the job result %s and the state %s',
+    "maps the condition's exit code %i to the job result %s and the state %s",
     async (code, jobResult, state, result) => {
       await using node = nodeWithService('Restart=always\nExecCondition=/ask\nExecStart=/a');
       node.processes.exitOnStart('/ask', { code });
@@ -207,18 +207,23 @@ describe('service termination', () => {
     ['', { code: 0 }, ['start /stop', 'start /after']],
     ['', { code: 1 }, ['start /after']],
     ['Type=oneshot\n', { code: 0 }, ['start /stop', 'start /after']],
-  ])('with %j and a spontaneous exit %j, runs %j', async (type, exit, events) => {
-    await using node = nodeWithService(`${type}ExecStart=/a\nExecStop=/stop\nExecStopPost=/after`);
-    for (const path of ['/stop', '/after']) node.processes.exitOnStart(path, {});
-    const start = node.supervisor.start('a.service');
-    await node.advance(0);
+  ])(
+    'with the options %j, an exit with %j runs the stop commands %j',
+    async (type, exit, events) => {
+      await using node = nodeWithService(
+        `${type}ExecStart=/a\nExecStop=/stop\nExecStopPost=/after`,
+      );
+      for (const path of ['/stop', '/after']) node.processes.exitOnStart(path, {});
+      const start = node.supervisor.start('a.service');
+      await node.advance(0);
 
-    node.processes.exit('/a', exit);
-    await node.advance(0);
+      node.processes.exit('/a', exit);
+      await node.advance(0);
 
-    expect(await start).toBe('done');
-    expect(node.processes.events).toEqual(['start /a', ...events]);
-  });
+      expect(await start).toBe('done');
+      expect(node.processes.events).toEqual(['start /a', ...events]);
+    },
+  );
 
   it.each([
     [{ code: 3 }, 'exit-code exited 3'],
@@ -238,7 +243,7 @@ describe('service termination', () => {
     expect([SERVICE_RESULT, EXIT_CODE, EXIT_STATUS].join(' ')).toBe(expected);
   });
 
-  it('fails a oneshot that is killed by SIGTERM, and honors RestartPreventExitStatus=', async () => {
+  it('does not restart a oneshot killed by a signal in RestartPreventExitStatus=', async () => {
     await using node = nodeWithService(
       'Type=oneshot\nRestart=on-failure\nRestartPreventExitStatus=SIGTERM\nExecStart=/a',
     );
@@ -262,7 +267,7 @@ describe('service termination', () => {
     expect(node.reasonOf('a.service')).toBe('ran for 3600000 ms and was killed');
   });
 
-  it('sends SIGHUP with SendSIGHUP=, and FinalKillSignal= after the timeout', async () => {
+  it('sends SIGHUP after SIGTERM, and FinalKillSignal= after the stop timeout', async () => {
     await using node = nodeWithService(
       'SendSIGHUP=yes\nFinalKillSignal=QUIT\nTimeoutStopSec=2\nExecStart=/a',
     );
@@ -278,7 +283,7 @@ describe('service termination', () => {
     expect(events.slice(0, 4)).toEqual(['start /a', 'SIGTERM /a', 'SIGHUP /a', 'SIGQUIT /a']);
   });
 
-  it("signals processes that have left the service's group", async () => {
+  it("stops processes that have left the service's process group", async () => {
     await using node = nodeWithService('ExecStart=/a\nExecStartPost=/b');
     node.processes.forkOnStart('/b', '/stray');
     await node.supervisor.start('a.service');

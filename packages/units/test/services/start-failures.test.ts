@@ -32,21 +32,24 @@ describe('failures before the program runs', () => {
     ['ExecStart=/a\nWorkingDirectory=/none\nRestartForceExitStatus=200', 'exit-code', '+++++'],
     // A restart cannot fix an unknown specifier.
     ['ExecStart=/a %z', 'resources', '-----'],
-  ])('fails %j with the result %s and applies Restart=', async (lines, result, expected) => {
-    const policies = ['always', 'on-failure', 'on-abnormal', 'on-abort', 'no'];
-    const marks = policies.map(async (policy) => {
-      await using node = serviceNode(`${lines}\nRestart=${policy}`);
-      node.writeFile('run/file', '');
-      expect(await node.supervisor.start('a.service')).toBe('failed');
-      const [state] = await node.supervisor.manager.states(['a.service']);
-      expect(state?.result).toBe(result);
-      return state?.subState === 'auto-restart' ? '+' : '-';
-    });
+  ])(
+    'fails %j with the result %s, and restarts according to Restart=',
+    async (lines, result, expected) => {
+      const policies = ['always', 'on-failure', 'on-abnormal', 'on-abort', 'no'];
+      const marks = policies.map(async (policy) => {
+        await using node = serviceNode(`${lines}\nRestart=${policy}`);
+        node.writeFile('run/file', '');
+        expect(await node.supervisor.start('a.service')).toBe('failed');
+        const [state] = await node.supervisor.manager.states(['a.service']);
+        expect(state?.result).toBe(result);
+        return state?.subState === 'auto-restart' ? '+' : '-';
+      });
 
-    expect((await Promise.all(marks)).join('')).toBe(expected);
-  });
+      expect((await Promise.all(marks)).join('')).toBe(expected);
+    },
+  );
 
-  it('continues if the failing command is allowed to fail', async () => {
+  it('continues the start if a command with the "-" prefix cannot run', async () => {
     await using node = serviceNode('ExecStartPre=-/missing\nExecStart=/a');
 
     expect(await node.supervisor.start('a.service')).toBe('done');

@@ -13,7 +13,7 @@ function nodeWithService(service: string) {
   return Object.assign(node, { logEntries, messages: () => logEntries().map(({ msg }) => msg) });
 }
 
-it('logs the start and finish of a silent oneshot, with a timestamp', async () => {
+it('logs the start and finish of a oneshot service that prints nothing', async () => {
   await using node = nodeWithService('Type=oneshot\nExecStart=/a');
   node.processes.exitOnStart('/a', {});
 
@@ -37,21 +37,24 @@ it.each([
     'Control',
     'code=exited, status=2/INVALIDARGUMENT',
   ],
-] as const)("logs a oneshot's failure by %s", async (_label, exit, kind, expectedStatus) => {
-  const option = kind === 'Main' ? '' : 'ExecStartPre=/a\n';
-  await using node = nodeWithService(`Type=oneshot\n${option}ExecStart=/a`);
-  node.processes.exitOnStart('/a', exit);
+] as const)(
+  'logs the exit status of a oneshot service that fails with %s',
+  async (_label, exit, kind, expectedStatus) => {
+    const option = kind === 'Main' ? '' : 'ExecStartPre=/a\n';
+    await using node = nodeWithService(`Type=oneshot\n${option}ExecStart=/a`);
+    node.processes.exitOnStart('/a', exit);
 
-  await node.supervisor.start('a.service');
+    await node.supervisor.start('a.service');
 
-  expect(node.messages()).toEqual([
-    'Starting a.service...',
-    `a.service: ${kind} process exited, ${expectedStatus}`,
-  ]);
-  expect(node.logEntries()[1]).toMatchObject({ level: 'warn' });
-});
+    expect(node.messages()).toEqual([
+      'Starting a.service...',
+      `a.service: ${kind} process exited, ${expectedStatus}`,
+    ]);
+    expect(node.logEntries()[1]).toMatchObject({ level: 'warn' });
+  },
+);
 
-it('logs the start, spontaneous exit and stop of a long-running service', async () => {
+it('logs when a long-running service starts, exits on its own and is stopped', async () => {
   await using node = nodeWithService('ExecStart=/a');
 
   await node.supervisor.start('a.service');
@@ -91,7 +94,7 @@ it('logs the result and reason when a service cannot start or times out', async 
   ]);
 });
 
-it("starts a new line after a program's unterminated output", async () => {
+it("starts a log entry on a new line if the program's output lacks a trailing newline", async () => {
   await using node = createTestNode();
   node.writeUnit('a.service', '[Service]\nType=oneshot\nExecStart=/usr/bin/printf half\n');
 

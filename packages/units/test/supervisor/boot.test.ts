@@ -33,7 +33,7 @@ function startCommands(...names: string[]): UnitCommand[] {
 }
 
 describe('cloud-config commands at boot', () => {
-  it('runs them one after another, even if one fails or a target wants the unit', async () => {
+  it('starts the units one at a time, even if one fails or is also wanted by a target', async () => {
     await using node = nodeWithOneshots({ a: '', b: '', c: '' });
     await node.supervisor.enable('c.service', { runtime: false });
 
@@ -61,7 +61,7 @@ describe('cloud-config commands at boot', () => {
     ]);
   });
 
-  it('waits for etcd if After= says so, regardless of its position in the list', async () => {
+  it('starts a unit with After=etcd2.service after etcd, even if it is listed first', async () => {
     await using node = nodeWithOneshots({ a: 'After=etcd2.service', b: '' });
 
     const booted = boot(node, startCommands('a', 'b', 'etcd2'));
@@ -81,7 +81,7 @@ describe('cloud-config commands at boot', () => {
     expect(node.processes.events.slice(1)).toEqual(['start /a', 'start /b']);
   });
 
-  it("starts a queued unit immediately if an earlier unit's script requests it", async () => {
+  it('starts a queued unit out of turn if it is requested while an earlier one runs', async () => {
     await using node = nodeWithOneshots({ a: '', b: '' });
 
     const booted = boot(node, startCommands('etcd2', 'a', 'b'));
@@ -97,7 +97,7 @@ describe('cloud-config commands at boot', () => {
     expect(node.processes.events.slice(1)).toEqual(['start /a', 'start /b']);
   });
 
-  it('keeps a stopped unit down, and starts a unit that is named twice only once', async () => {
+  it('starts a unit that is listed twice only once, and skips one with a stop command', async () => {
     await using node = nodeWithOneshots({ a: '', b: '' });
     await node.supervisor.enable('a.service', { runtime: false });
     for (const path of ['/a', '/b']) node.processes.exitOnStart(path, {});
@@ -118,7 +118,7 @@ describe('cloud-config commands at boot', () => {
 describe('a boot without options', () => {
   it.each([
     ['starts etcd if a cloud-config configures it', '20-cloudinit.conf', ['/corral/server']],
-    ['does not start etcd otherwise', '10-other.conf', []],
+    ['does not start etcd without a cloud-config drop-in', '10-other.conf', []],
   ])('%s', async (_, dropIn, started) => {
     await using node = nodeWithOneshots({});
     node.writeUnit(`${etcdUnit}.d/${dropIn}`, '[Service]\n');
@@ -132,7 +132,7 @@ describe('a boot without options', () => {
   });
 });
 
-it('starts locksmithd at boot if a cloud-config configures it and does not stop it', async () => {
+it('starts a configured locksmithd at boot unless the cloud-config stops it', async () => {
   await using node = nodeWithOneshots({ locksmithd: '' });
   node.writeUnit('locksmithd.service.d/20-cloudinit.conf', '[Service]\n');
   node.processes.exitOnStart('/locksmithd', {});
@@ -145,7 +145,7 @@ it('starts locksmithd at boot if a cloud-config configures it and does not stop 
 });
 
 describe('a hanging job', () => {
-  it('stops delaying etcd and the boot after a timeout', async () => {
+  it('delays etcd and the boot only until a timeout expires', async () => {
     await using node = nodeWithOneshots({ hangs: '', later: '' });
 
     const booted = boot(node, startCommands('hangs', 'etcd2', 'later'));
@@ -209,7 +209,7 @@ describe('the job queue', () => {
     expect(node.processes.events.at(-1)).toBe('start /b');
   });
 
-  it('checks a condition only when the job runs, after earlier units may have created its file', async () => {
+  it('evaluates a condition when the job runs, not when it is queued', async () => {
     await using node = nodeWithOneshots({ a: '', b: 'After=a.service\nConditionPathExists=/made' });
 
     const jobs = ['a', 'b'].map((name) => node.supervisor.start(`${name}.service`));

@@ -12,7 +12,7 @@ function nodeWithServices(units: Readonly<Record<string, string>>): FakeNode {
 }
 
 describe('starting a unit', () => {
-  it('starts its required and wanted units in order', async () => {
+  it('starts its Requires= and Wants= dependencies first, in After= order', async () => {
     await using node = nodeWithServices({
       a: 'Requires=b.service\nWants=c.service none.service\nAfter=b.service',
       b: 'After=c.service',
@@ -75,7 +75,7 @@ describe('starting a unit', () => {
 
 describe('stopping units', () => {
   it.each(['Requires', 'BindsTo', 'PartOf'])(
-    'first stops the units that name the stopped one in %s=',
+    "stops a unit's %s= dependents before the unit itself",
     async (option) => {
       await using node = nodeWithServices({ a: '', b: `${option}=a.service`, c: '' });
       for (const name of ['a', 'b', 'c']) await node.supervisor.start(`${name}.service`);
@@ -99,7 +99,7 @@ describe('stopping units', () => {
     ]);
   });
 
-  it('stops BindsTo= units when their dependency exits by itself', async () => {
+  it('stops BindsTo= dependents, but not Requires= dependents, when a unit exits', async () => {
     await using node = nodeWithServices({ a: '', b: 'BindsTo=a.service', c: 'Requires=a.service' });
     for (const name of ['a', 'b', 'c']) await node.supervisor.start(`${name}.service`);
 
@@ -164,7 +164,7 @@ describe('conflicts and automatic starts', () => {
   it.each([
     ['Conflicts=b.service', ''],
     ['', 'Conflicts=a.service'],
-  ])('stops a conflicting unit before the start (%j, %j)', async (a, b) => {
+  ])('stops a conflicting unit before starting a new one (%j in a, %j in b)', async (a, b) => {
     await using node = nodeWithServices({ a, b });
     await node.supervisor.start('b.service');
 

@@ -25,7 +25,7 @@ const units: Readonly<Record<string, string>> = {
   'circle-b.service': `[Unit]\nRequires=circle-a.service\nAfter=circle-a.service\n${serviceSection}`,
 };
 
-it('predicts every way in which a unit starts, is skipped or fails', async () => {
+it('predicts the same state and reason for each unit as a real boot', async () => {
   await using node = fakeNode(units);
   const commands = [...Object.keys(units), 'masked.service', 'absent.service'].map((unit) => ({
     command: 'start',

@@ -19,7 +19,7 @@ describe('stopping a service', () => {
   });
 
   it.each(['ExecStop=/hangs\nExecStop=/next', 'ExecStopPost=/hangs\nExecStopPost=/next'])(
-    'kills a command that takes longer than TimeoutStopSec=: %j',
+    'kills a stop command that exceeds TimeoutStopSec= (%j)',
     async (lines) => {
       await using node = serviceNode(`ExecStart=/a\nTimeoutStopSec=5\n${lines}`);
       await node.supervisor.start('a.service');
@@ -35,7 +35,7 @@ describe('stopping a service', () => {
     },
   );
 
-  it('does not trigger the watchdog', async () => {
+  it('does not let the watchdog fire while the service is stopping', async () => {
     await using node = serviceNode('WatchdogSec=1\nTimeoutStopSec=5\nExecStart=/a');
     node.processes.ignoreSigterm('/a');
     await node.supervisor.start('a.service');
@@ -48,7 +48,7 @@ describe('stopping a service', () => {
     expect(node.clock.pendingTimers).toBe(0);
   });
 
-  it('closes a notify socket that is still being opened, and runs ExecStopPost=', async () => {
+  it('closes the notify socket if the stop arrives while it is still being opened', async () => {
     await using node = serviceNode('Type=notify\nExecStart=/a\nExecStopPost=/after');
     node.processes.exitOnStart('/after', {});
     const { clock, processes } = node;
@@ -74,7 +74,7 @@ describe('killAll', () => {
     ['ExecStop=/one\nExecStop=/two', 'stop'],
     ['ExecStopPost=/one', 'stop'],
     ['ExecStopPost=/one', 'exit'],
-  ])("starts no further command of %j after the service's %s", async (lines, phase) => {
+  ])("runs no more commands from %j if it interrupts the service's %s", async (lines, phase) => {
     await using node = serviceNode(`ExecStart=/a\n${lines}`);
     node.processes.ignoreSigterm('/a');
     node.processes.ignoreSigterm('/child');
@@ -153,7 +153,7 @@ it('fails a reload that exceeds TimeoutStartSec=, and keeps the service running'
   expect(node.stateOf('a.service')).toBe('active');
 });
 
-it('logs how a stop command failed', async () => {
+it('logs the exit status or error of a failed stop command', async () => {
   await using node = serviceNode('ExecStart=/a\nExecStop=/stop\nExecStopPost=/missing');
   node.processes.exitOnStart('/stop', { code: 3 });
   await node.supervisor.start('a.service');

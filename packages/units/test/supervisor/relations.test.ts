@@ -30,7 +30,7 @@ describe('stop propagation', () => {
     ['StopPropagatedFrom=a.service', ''],
     ['BindTo=a.service', ''],
     ['', 'PropagatesStopTo=b.service'],
-  ])('stops b with a, given %j in b and %j in a', async (b, a) => {
+  ])('stops b when a is stopped, with %j in b and %j in a', async (b, a) => {
     await using node = nodeWithServices({ a, b });
     await node.startAll();
 
@@ -60,7 +60,7 @@ describe('stop propagation', () => {
 it.each([
   ['PropagatesReloadTo=b.service', ''],
   ['', 'ReloadPropagatedFrom=a.service'],
-])('propagates a reload from a to b, given %j in a and %j in b', async (a, b) => {
+])('reloads b when a is reloaded, with %j in a and %j in b', async (a, b) => {
   await using node = nodeWithServices({ a, b });
   await node.startAll();
 
@@ -82,7 +82,7 @@ it('starts the OnSuccess= unit after a clean exit', async () => {
   expect(node.processes.events).toEqual(['start /a', 'start /b']);
 });
 
-it('allows only dependencies to start or stop a unit with RefuseManualStart= and RefuseManualStop=', async () => {
+it('rejects a manual start or stop with RefuseManualStart= and RefuseManualStop=', async () => {
   await using node = nodeWithServices({
     a: 'RefuseManualStart=yes\nRefuseManualStop=yes',
     b: 'Requires=a.service\nAfter=a.service',

@@ -122,18 +122,21 @@ describe("the supervisor's unit manager", () => {
       'bad-setting',
       /--runtime docker/,
     ],
-  ])('rejects a start of %s %j, whose load state is %s', async (name, text, loadState, message) => {
-    await using node = fakeNode();
-    if (text !== undefined) node.writeUnit(name, text);
-    const { manager } = node.supervisor;
+  ])(
+    'rejects a start of %s with the text %j, whose load state is %s',
+    async (name, text, loadState, message) => {
+      await using node = fakeNode();
+      if (text !== undefined) node.writeUnit(name, text);
+      const { manager } = node.supervisor;
 
-    await expect(manager.start(name)).rejects.toMatchObject({
-      code: 'E_UNIT_START',
-      message: expect.stringMatching(message) as string,
-    });
+      await expect(manager.start(name)).rejects.toMatchObject({
+        code: 'E_UNIT_START',
+        message: expect.stringMatching(message) as string,
+      });
 
-    expect(await manager.states([name])).toMatchObject([{ loadState, activeState: 'inactive' }]);
-  });
+      expect(await manager.states([name])).toMatchObject([{ loadState, activeState: 'inactive' }]);
+    },
+  );
 
   it('leaves a unit with an unmet condition inactive without an error, as systemd does', async () => {
     await using node = fakeNode();

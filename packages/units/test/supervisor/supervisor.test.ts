@@ -51,7 +51,7 @@ describe('starting a service', () => {
     expect(node.stateOf('a.service')).toBe('failed');
   });
 
-  it("waits for READY=1 from one of Corral's servers", async () => {
+  it('keeps a Corral server in the activating state until it reports READY=1', async () => {
     await using node = serviceNode('Type=notify\nExecStart=/corral/server');
 
     const start = node.supervisor.start('a.service');
@@ -73,7 +73,7 @@ describe('starting a service', () => {
     expect(node.processes.events).toEqual(['start /main']);
   });
 
-  it('runs all commands of a oneshot, which stays active only with RemainAfterExit=', async () => {
+  it("runs a oneshot's commands in order, and stays active only with RemainAfterExit=", async () => {
     await using node = serviceNode('Type=oneshot\nExecStart=/one ; /two\nExecStart=/three');
     node.writeUnit(
       'b.service',
@@ -121,7 +121,7 @@ describe('starting a service', () => {
       '[service]\nExecStart=/a\n',
       'nothing to start. /etc/systemd/system/a.service:2: [service] and all its options are ignored: it should be [Service]',
     ],
-  ])('fails with the reason: %j', async (text, reason) => {
+  ])('fails with an explanation for the unit file %j', async (text, reason) => {
     await using node = fakeNode({ 'a.service': text });
 
     expect(await node.supervisor.start('a.service')).toBe('failed');
@@ -196,7 +196,7 @@ describe('a service that exits', () => {
     ['', { signal: 'SIGKILL' as const }, 'failed'],
     ['', { code: 5 }, 'failed'],
     ['RemainAfterExit=yes', { code: 0 }, 'active'],
-  ])('with %j and the exit %j becomes %s', async (extraOption, exit, state) => {
+  ])('with the option %j, after the exit %j, becomes %s', async (extraOption, exit, state) => {
     await using node = serviceNode(`ExecStart=/main\n${extraOption}`);
     await node.supervisor.start('a.service');
 
@@ -208,7 +208,7 @@ describe('a service that exits', () => {
 });
 
 describe('stopping a service', () => {
-  it('runs ExecStop, sends KillSignal, and SIGKILL after TimeoutStopSec, then ExecStopPost', async () => {
+  it('runs ExecStop, KillSignal, SIGKILL after the timeout, and ExecStopPost in order', async () => {
     await using node = serviceNode(
       'ExecStart=/main\nExecStop=/stop\nExecStopPost=/after\nKillSignal=SIGINT\nTimeoutStopSec=5',
     );
@@ -271,7 +271,7 @@ describe('stopping a service', () => {
     expect(node.processes.events).toEqual(['start /main']);
   });
 
-  it('gives each unit its own timeout in stopAll, and returns those that had to be killed', async () => {
+  it("waits for each unit's own timeout in stopAll, and returns the units it killed", async () => {
     await using node = serviceNode('ExecStart=/main\nTimeoutStopSec=200');
     node.writeFile('etc/systemd/system/b.service', '[Service]\nExecStart=/other\nKillMode=mixed\n');
     node.processes.ignoreSigterm('/main');
@@ -338,7 +338,7 @@ describe('units that cannot run on a process node', () => {
       '[Unit]\nRequires=docker.service\n[Service]\nExecStart=/a\n',
       'it needs docker.service, which is skipped',
     ],
-  ])('skips %s %j with the reason', async (name, text, reason) => {
+  ])('skips %s with the text %j, and reports why', async (name, text, reason) => {
     await using node = fakeNode();
     node.writeFile('etc/here', '');
     if (text !== undefined) node.writeUnit(name, text);

@@ -49,7 +49,7 @@ it('runs a containerized web server with its sidekick, and stops them together',
   expect(warnings).toEqual([]);
 });
 
-it('starts a service after the oneshot that prepares it, and splits its options into arguments', async () => {
+it('starts a service after its setup oneshot, and expands a variable into arguments', async () => {
   await using node = nodeWithFixtureUnits();
   for (const path of ['/bin/install', '/bin/rm', '/bin/kill']) node.processes.exitOnStart(path, {});
 
@@ -68,7 +68,7 @@ it('starts a service after the oneshot that prepares it, and splits its options 
   ]);
 });
 
-it('skips a registry that runs in Docker, with the line and the reason', async () => {
+it('skips a unit that runs Docker, and reports the line and the reason', async () => {
   await using node = nodeWithFixtureUnits();
 
   expect(await node.supervisor.start('registry.service')).toBe('skipped');

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 describe('FakeUnits', () => {
   it.each(managerContractTests)('$name', ({ check }) => check(new FakeUnits()));
 
-  it('lets a test fail a unit, and keeps the text from the last reload', async () => {
+  it('simulates a failure with set(), and ignores a new unit text until daemonReload', async () => {
     const units = new FakeUnits();
     await units.load('a.service', 'old');
     await units.daemonReload();

@@ -26,7 +26,7 @@ it('uses singular and plural forms in counts', () => {
   expect(formatCounts([finding, finding])).toBe('2 notes');
 });
 
-it('caps the list, so that identical findings do not crowd out different ones', () => {
+it('limits identical findings in the list, so that different ones still appear', () => {
   const baseFinding = { severity: 'warning', ...location, message: 'no unit' } as const;
   const differentFinding = { ...baseFinding, hint: 'add one' };
   const distinctFindings = Array.from({ length: 300 }, (_, i) => ({
@@ -42,7 +42,7 @@ it('caps the list, so that identical findings do not crowd out different ones', 
   expect(selectListed(distinctFindings)).toEqual(distinctFindings.slice(0, 200));
 });
 
-it('marks more identical findings in the editor than it lists', () => {
+it('underlines more identical findings in the editor than the list shows', () => {
   const baseFinding = { severity: 'warning', ...location, message: 'no unit' } as const;
   const identicalFindings = Array.from({ length: 1_000 }, (_, i) => ({
     ...baseFinding,

@@ -26,7 +26,7 @@ it.each([
   expect(render(line)).toBe(expected);
 });
 
-it('combines the marks of findings with syntax highlighting', () => {
+it("combines a finding's underline with the syntax highlighting", () => {
   const line = 'hostnme: n1';
 
   const finding = { severity: 'warning', line: 2, column: 1, endColumn: 8, message: '' } as const;

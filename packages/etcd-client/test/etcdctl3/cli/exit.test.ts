@@ -2,8 +2,10 @@
 import { expect, it } from 'vitest';
 import { Flags } from '../../../src/etcdctl3/cli/flags.js';
 
-it('throws an Exit with an exit code and a reason for a flag value of the wrong type', () => {
-  const flags = new Flags([{ name: 'limit', kind: 'int', fallback: '0', usage: 'keys at most' }]);
+it('throws an error with exit code 1 for a flag value of the wrong type', () => {
+  const flags = new Flags([
+    { name: 'limit', kind: 'int', fallback: '0', usage: 'maximum number of keys' },
+  ]);
 
   expect(() => flags.set('limit', 'many')).toThrow(
     expect.objectContaining({

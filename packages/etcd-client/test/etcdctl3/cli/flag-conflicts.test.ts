@@ -7,7 +7,7 @@ const unreachableUrl = 'http://127.0.0.1:1';
 const getArgs = ['--endpoints', unreachableUrl, '--command-timeout=10ms', 'get', 'a'];
 const conflict = 'conflicting environment variable "ETCDCTL_ENDPOINTS" is shadowed';
 
-it('rejects a flag whose variable is also set, even to an empty value', async () => {
+it('rejects a flag whose environment variable is also set, even if it is empty', async () => {
   for (const endpoints of [unreachableUrl, '']) {
     const { code, stderr } = await runOursV3(getArgs, { endpoints });
 
@@ -16,7 +16,7 @@ it('rejects a flag whose variable is also set, even to an empty value', async ()
   }
 });
 
-it('accepts the flag if Corral set the variable, unless the user has changed it', async () => {
+it('lets a flag override an environment variable only if Corral set its value', async () => {
   const environment = withMarkerVariables({ ETCDCTL_ENDPOINTS: 'http://127.0.0.1:2' });
 
   expect((await runOursV3(getArgs, { environment })).stderr).not.toContain(conflict);
@@ -24,7 +24,7 @@ it('accepts the flag if Corral set the variable, unless the user has changed it'
   expect((await runOursV3(getArgs, { environment: changed })).stderr).toContain(conflict);
 });
 
-it('ignores the conflict for a command that needs no server', async () => {
+it('ignores a flag that conflicts with the environment if the command needs no server', async () => {
   const { code } = await runOursV3(['version', '--endpoints', unreachableUrl], {
     endpoints: unreachableUrl,
   });

@@ -6,7 +6,7 @@ import { ourNewerEtcd, startServer } from '../../support/servers.js';
 
 const program = join(import.meta.dirname, '../../../bin/etcdctl.js');
 
-it('reports progress before the first write, and omits changes from before the watch', async () => {
+it('prints progress notifications on an idle store without replaying earlier changes', async () => {
   const intervalFlags = ['--watch-progress-notify-interval=100ms'];
   const server = await startServer(ourNewerEtcd, undefined, intervalFlags);
   onTestFinished(() => server.stop());

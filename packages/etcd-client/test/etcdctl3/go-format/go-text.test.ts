@@ -24,7 +24,7 @@ it.each(['', 'a', '"a', '"\\q"', '"a"b"'])('does not unquote %j', (text) => {
   expect(unquote(text)).toBeUndefined();
 });
 
-it('formats durations and sizes as the original does', () => {
+it("formats durations and sizes as Go's etcdctl does", () => {
   expect([0.0125, 2.5, 1_234.5].map(formatGoDuration)).toEqual(['12.5µs', '2.5ms', '1.2345s']);
   expect([9, 32_768, 1_240_000, 104_857_600].map(formatSize)).toEqual([
     '9 B',

@@ -19,7 +19,7 @@ describe('readCommandLine', () => {
     ]);
   });
 
-  it('prefers flags to environment variables, and those to the defaults', () => {
+  it('prefers flags over environment variables, and those over defaults', () => {
     const environment = { FLEETCTL_ENDPOINT: 'http://b', FLEETCTL_DEBUG: '1', FLEETCTL_TUNNEL: '' };
 
     expect(read('cat', environment).flags.text('endpoint')).toBe('http://b');

@@ -16,7 +16,7 @@ beforeEach(async () => {
 afterEach(() => fixture.close());
 
 describe('start', () => {
-  it('waits while a unit is activating, and reports that after a few seconds', async () => {
+  it('waits for an activating unit, and prints what it is waiting for', async () => {
     const { outcomes } = fixture.agent;
     outcomes.set('a.service', { activeState: 'activating', subState: 'start-pre' });
     const stderr: string[] = [];
@@ -35,7 +35,7 @@ describe('start', () => {
     );
   });
 
-  it('reports why a unit has no machine, as explain does', async () => {
+  it('prints the same reason as explain when no machine can run the unit', async () => {
     fixture.agent.unplaced.add('a.service');
     fixture.writeUnit('a.service', '/bin/a', '[X-Fleet]\nMachineMetadata=region=us\n');
 

@@ -26,7 +26,7 @@ function useUnits(options: Parameters<typeof FleetctlFixture.start>[1] = {}): vo
   afterAll(() => fixture.close());
 }
 
-describe('a fleetd that serves status and logs', () => {
+describe('with a fleetd that serves status and logs', () => {
   useUnits({ reports });
 
   it.each([
@@ -40,14 +40,14 @@ describe('a fleetd that serves status and logs', () => {
     expect((await fixture.run('journal -o json a')).programs).toHaveLength(1);
   });
 
-  it('exits from status with the same code as systemctl', async () => {
+  it('exits with 3 from status for a stopped unit, as systemctl does', async () => {
     await fixture.run('stop a');
 
     expect((await fixture.run('status a')).code).toBe(3);
   });
 });
 
-describe('a process node', () => {
+describe('with a node that runs as local processes', () => {
   useUnits({ publicIp: '127.9.0.3' });
 
   it.each(['status a', 'ssh a'])(
@@ -61,7 +61,7 @@ describe('a process node', () => {
   );
 });
 
-describe('a fleetd that serves no status or logs', () => {
+describe('with a fleetd that serves no status or logs', () => {
   useUnits();
 
   it.each([
@@ -102,7 +102,7 @@ describe('a fleetd that serves no status or logs', () => {
   });
 });
 
-describe('a caller that provides its own way to run commands on machines', () => {
+describe('with a custom MachineRunner', () => {
   useUnits();
 
   it.each([

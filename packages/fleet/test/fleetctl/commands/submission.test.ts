@@ -20,7 +20,7 @@ describe('a local file that differs from the cluster', () => {
     ['load', 'loaded'],
     ['start', 'launched'],
     ['restart', 'inactive'],
-  ])('makes %s warn and continue without --replace', async (command, state) => {
+  ])('only triggers a warning in %s without --replace', async (command, state) => {
     await fixture.run('submit ./a.service');
     fixture.writeUnit('a.service', '/bin/b');
 
@@ -76,7 +76,7 @@ describe('a local file that differs from the cluster', () => {
 });
 
 describe('a unit that is already in the cluster', () => {
-  it('starts even if its local file is invalid, and is not replaced by that file', async () => {
+  it('is not affected by an invalid local file', async () => {
     await fixture.run('submit ./a.service');
     writeFileSync(join(fixture.dir, 'a.service'), '[Service\n');
 
@@ -99,7 +99,7 @@ describe('a unit that is already in the cluster', () => {
 });
 
 describe('a template instance', () => {
-  it('uses the template file next to it, or the template in the cluster', async () => {
+  it('is created from a template in the same directory or in the cluster', async () => {
     fixture.writeUnit('w@.service', '/bin/w %i');
     await fixture.run('submit ./w@1.service ./w@.service');
     await fixture.run('submit w@2');

@@ -83,19 +83,22 @@ describe('endpoints', () => {
   });
 });
 
-it.runIf(hasOpenssl)('requires the CA of fleetd for HTTPS', async () => {
-  const ca = createTestAuthority(fixture.dir);
-  const { cert, key } = ca.issue('fleetd', {});
-  const files = { cert: readFileSync(cert), key: readFileSync(key) };
-  const server = createTlsServer(files, (_request, response) => {
-    response.end('{"machines":[{"id":"m1"}]}');
-  });
-  const url = `https://${await listen(server)}`;
-  const listArgs = ['--endpoint', url, 'list-machines', '--no-legend', '--fields', 'machine'];
+it.runIf(hasOpenssl)(
+  'connects to fleetd over HTTPS only if --ca-file trusts its certificate',
+  async () => {
+    const ca = createTestAuthority(fixture.dir);
+    const { cert, key } = ca.issue('fleetd', {});
+    const files = { cert: readFileSync(cert), key: readFileSync(key) };
+    const server = createTlsServer(files, (_request, response) => {
+      response.end('{"machines":[{"id":"m1"}]}');
+    });
+    const url = `https://${await listen(server)}`;
+    const listArgs = ['--endpoint', url, 'list-machines', '--no-legend', '--fields', 'machine'];
 
-  expect((await fleetctl(listArgs)).stderr).toContain('certificate');
-  expect((await fleetctl(['--ca-file', ca.cert, ...listArgs])).stdout).toBe('m1...\n');
-});
+    expect((await fleetctl(listArgs)).stderr).toContain('certificate');
+    expect((await fleetctl(['--ca-file', ca.cert, ...listArgs])).stdout).toBe('m1...\n');
+  },
+);
 
 it('prints the requests with --debug', async () => {
   const { stderr } = await fixture.run('--debug cat a');

@@ -25,7 +25,7 @@ export class FullDisk {
     this.#options = options;
     options.storage.onSpace((state) => {
       this.#isFull = state === 'full';
-      const message = this.#isFull ? 'disk is full: writes are refused' : 'disk has space again';
+      const message = this.#isFull ? 'disk is full: writes are rejected' : 'disk has space again';
       options.logger.warn(message);
       if (this.#isFull) this.#startTransfer();
     });

@@ -26,7 +26,7 @@ describe('a token', () => {
   });
 });
 
-describe('with auth enabled', () => {
+describe('a member with v3 auth enabled', () => {
   const member = sharedMember(['--enable-v2', '--bcrypt-cost', '4'], etcd);
   let client: V3Client;
   const tokens = { nobody: {}, root: {}, ann: {} };
@@ -112,7 +112,7 @@ describe('with auth enabled', () => {
       (credentials) => client.call('leaseTimeToLive', { id: 7n }, credentials),
     ],
   ];
-  it.each(calls)('restricts %s to the %s level', async (_label, level, call) => {
+  it.each(calls)('allows %s only with %s credentials', async (_label, level, call) => {
     const attempt = (credentials: Record<string, string>): Promise<unknown> =>
       call(credentials).then(
         () => 'done',
@@ -135,26 +135,23 @@ describe('with auth enabled', () => {
     ['ann', 'c', 'PermissionDenied desc = etcdserver: permission denied'],
     ['stranger', 'c', 'Unauthenticated desc = etcdserver: invalid auth token'],
     ['ann', 'a', undefined],
-  ] as const)(
-    'accepts a watch by %s on %s, or cancels it with the reason',
-    async (user, key, reason) => {
-      const stream = client.open('watch', user === 'stranger' ? { token: 'x' } : tokens[user]);
-      stream.send({ createRequest: { key } });
+  ] as const)('checks read permission when %s watches the key %s', async (user, key, reason) => {
+    const stream = client.open('watch', user === 'stranger' ? { token: 'x' } : tokens[user]);
+    stream.send({ createRequest: { key } });
 
-      const response = await stream.next();
-      stream.raw.close();
+    const response = await stream.next();
+    stream.raw.close();
 
-      const isRejected = reason !== undefined;
-      expect(response).toMatchObject({
-        created: true,
-        canceled: isRejected,
-        watchId: isRejected ? -1 : 0,
-        cancelReason: isRejected ? `rpc error: code = ${reason}` : '',
-      });
-    },
-  );
+    const isRejected = reason !== undefined;
+    expect(response).toMatchObject({
+      created: true,
+      canceled: isRejected,
+      watchId: isRejected ? -1 : 0,
+      cancelReason: isRejected ? `rpc error: code = ${reason}` : '',
+    });
+  });
 
-  it("does not enqueue a user who may not read the lock's queue", async () => {
+  it("denies a lock request from a user who may not read the lock's keys", async () => {
     const lockCall = client.call('lock', { name: 'lock', lease: 8n }, tokens.ann);
 
     await expect(lockCall).rejects.toThrow('etcdserver: permission denied');
@@ -170,7 +167,7 @@ describe('with auth enabled', () => {
     expect(kvs).toHaveLength(1);
   });
 
-  it('rejects a missing permission, and a password that bcrypt would truncate', async () => {
+  it('rejects invalid auth changes: a grant without a permission, and an overlong password', async () => {
     const captureError = (call: Promise<unknown>): Promise<unknown> =>
       call.catch((error: unknown) => error);
     const longPassword = { name: 'long', password: 'x'.repeat(73) };

@@ -87,7 +87,7 @@ it('retries a failed compaction after a tenth of the period', async () => {
   expect(history.log.lines.filter(({ level }) => level === 'warn')).toHaveLength(2);
 });
 
-it('compacts only as the leader, using the revisions that it sampled as a follower', async () => {
+it('does not compact as a follower, but uses its samples once it becomes the leader', async () => {
   const history = new FakeHistory({ mode: 'periodic', periodMs: 10 * minuteMs });
   history.isLeader = false;
   await history.advanceMinutes(35);
@@ -139,7 +139,7 @@ it('starts sampling revisions only after the log has been replayed', async () =>
   expect(compacted).toEqual([4]);
 });
 
-it('compacts through the log, so that all members compact to the same revision', async () => {
+it('replicates a compaction, so that all members compact to the same revision', async () => {
   const machines = new Map<string, V3Machine>();
   const testCluster = startCluster(['a1', 'b2', 'c3'], {
     makeV3: (id, clock) => {

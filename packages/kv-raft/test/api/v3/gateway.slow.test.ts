@@ -70,7 +70,7 @@ describe('the JSON gateway', () => {
     );
   });
 
-  it('starts a server stream for an empty body, and rejects invalid JSON', async () => {
+  it('treats an empty body as a valid snapshot request, but not invalid JSON', async () => {
     const path = '/v3/maintenance/snapshot';
     const withoutBody = await exchange(member.url, { method: 'POST', path });
     const invalidJson = await exchange(member.url, { method: 'POST', path, body: '{"x":}' });
@@ -110,7 +110,7 @@ describe('the JSON gateway', () => {
   });
 
   it.each(['{"create_request":{"key":"bGVmdA==', 'x', ''])(
-    'keeps waiting, like etcd, if a watch sends only %j',
+    'keeps a watch open without a response, like etcd, if the body is only %j',
     async (body) => {
       const { hostname, port } = new URL(member.url);
       const socket = connect({ host: hostname, port: Number(port) });
@@ -129,7 +129,7 @@ describe('the JSON gateway', () => {
     },
   );
 
-  it('streams a watch line by line after the request body has ended', async () => {
+  it('keeps streaming watch events after the request body has ended', async () => {
     const body = '{"create_request":{"key":"bGl2ZQ=="}}';
     const response = await open(member.url, { method: 'POST', path: '/v3/watch', body });
     const lines: string[] = [];

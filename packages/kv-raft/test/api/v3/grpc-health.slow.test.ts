@@ -35,7 +35,7 @@ async function probeHealth(url: string): Promise<readonly string[]> {
   return results;
 }
 
-it('reports the health of the whole server, and knows no other service', async () => {
+it('reports the server as serving, and any named service as unknown', async () => {
   const unknownService = '5 unknown service';
   expect(await probeHealth(member.url)).toEqual([
     '0801',
@@ -47,7 +47,7 @@ it('reports the health of the whole server, and knows no other service', async (
   ]);
 });
 
-it('lists only the server itself', async () => {
+it('lists only the server itself in Health/List', async () => {
   const client = new Client(new URL(member.url).host, credentials.createInsecure());
   const list = await new Promise<Buffer | undefined>((resolve, reject) => {
     client.makeUnaryRequest(

@@ -24,7 +24,7 @@ async function captureError(call: Promise<unknown>): Promise<unknown> {
 }
 
 describe('the KV service', () => {
-  it('puts, reads, compares and deletes keys, and identifies the member in each header', async () => {
+  it('puts, reads, compares and deletes keys, with correct response headers', async () => {
     const put = await client.call('put', { key: 'a', value: '1' });
     const { revision } = put.header!;
     const read = await client.call('range', { key: 'a' });
@@ -135,7 +135,7 @@ describe('the client port', () => {
     expect(response[3]).toBe(4);
   });
 
-  it('passes methods that start like the preface to HTTP/1.1', async () => {
+  it('treats PROPFIND as HTTP/1.1, although it starts like the HTTP/2 preface', async () => {
     const { hostname, port } = new URL(member.url);
     const socket = connect({ host: hostname, port: Number(port) });
     socket.end('PROPFIND /v2/keys HTTP/1.1\r\nHost: a\r\n\r\n');

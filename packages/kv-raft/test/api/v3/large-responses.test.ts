@@ -45,7 +45,7 @@ describe('a large range response', () => {
     expect(asJson.headers['content-length']).toBeUndefined();
   });
 
-  it('reflects its own revision, regardless of writes while the client reads', async () => {
+  it('is unaffected by a deletion and compaction while the client reads it', async () => {
     const pausedCall = client.open('range');
     pausedCall.raw.pause();
     pausedCall.send(allKeys);
@@ -63,7 +63,7 @@ describe('a large range response', () => {
   });
 });
 
-it('rejects a response that is too large for gRPC before encoding it, also as JSON', async () => {
+it("rejects a response over gRPC's size limit, through both gRPC and the JSON gateway", async () => {
   const read = { requestRange: { key: 'large' } };
   const reads = { success: Array.from({ length: 2_200 }, () => read) };
   const asJson = await exchange(member.url, {
@@ -81,7 +81,7 @@ it('rejects a response that is too large for gRPC before encoding it, also as JS
   expect([asJson.status, JSON.parse(asJson.body)]).toMatchObject([429, { code: 8, message }]);
 });
 
-it('delivers a deletion of thousands of keys to watches in one message, or in fragments', async () => {
+it('sends a bulk deletion to a watch in one message, unless fragments were requested', async () => {
   await putAll();
   const streams = [false, true].map((fragment) => {
     const stream = client.open('watch');

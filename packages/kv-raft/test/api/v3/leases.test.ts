@@ -133,7 +133,7 @@ describe('a lease', () => {
     expect(fixture.keys(newLeader.id)).toEqual([]);
   });
 
-  it("gets its full TTL plus an election timeout under a new leader, with etcd's failover", async () => {
+  it('gets its full TTL plus an election timeout after a leader change (--failover=etcd)', async () => {
     const fixture = new LeaseCluster('etcd');
     const oldLeader = await fixture.cluster.leader();
     await fixture.grant(oldLeader.id, 5n, 8);
@@ -173,7 +173,7 @@ describe('a lease', () => {
   });
 });
 
-describe("a lease renewal with etcd's failover", () => {
+describe('a lease renewal with --failover=etcd', () => {
   /** Calls `disruptLeader`, then renews a lease on `renewer`. Returns the TTL or error, and the elapsed time. */
   async function renewAfterLeaderLoss(
     disruptLeader: (fixture: LeaseCluster, leader: string) => unknown,
@@ -190,7 +190,7 @@ describe("a lease renewal with etcd's failover", () => {
     return [await fixture.cluster.waitFor(renewal), fixture.cluster.clock.now() - startedAt];
   }
 
-  it('waits for a new leader after the old one exits, as does a TTL query', async () => {
+  it('succeeds once a new leader is elected after the old one exits', async () => {
     let catchingUp: Promise<unknown> | undefined;
     const [ttl, elapsedMs] = await renewAfterLeaderLoss(
       async ({ cluster, leaseManagers }, leader) => {
@@ -222,7 +222,7 @@ describe("a lease renewal with etcd's failover", () => {
     expect(elapsedMs).toBeLessThan(electionMs);
   });
 
-  it('times out if the leader is unresponsive, even after a new election, as does a TTL query', async () => {
+  it('times out if it was sent to an unresponsive leader, even after a new election', async () => {
     let catchingUp: Promise<unknown> | undefined;
     const [error, elapsedMs] = await renewAfterLeaderLoss(
       async ({ cluster, leaseManagers }, leader) => {

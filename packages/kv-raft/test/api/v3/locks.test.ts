@@ -47,7 +47,7 @@ describe('a lock', () => {
     await client.call('unlock', { key: 'l/3' });
   });
 
-  it('is reentrant for the same lease, and requires an existing lease', async () => {
+  it('can be acquired again with the same lease, but not with an unknown lease', async () => {
     const first = await client.call('lock', { name: 'm', lease: 1n });
     const second = await client.call('lock', { name: 'm', lease: 1n });
     const withAutoLease = await client.call('lock', { name: 'own' });
@@ -59,7 +59,7 @@ describe('a lock', () => {
     );
   });
 
-  it('drops waiters that cancel or whose lease ends', async () => {
+  it('removes a waiter from its queue when it cancels or its lease is revoked', async () => {
     await client.call('leaseGrant', { id: 7n, ttl: 900 });
     await client.call('lock', { name: 'w', lease: 1n });
     const canceledCall = client.open('lock');
@@ -101,7 +101,7 @@ describe('an election', () => {
     watcher.raw.close();
   });
 
-  it('has no leader without candidates, and needs a leader key to resign or proclaim', async () => {
+  it('rejects Leader without candidates, and Resign or Proclaim without a leader key', async () => {
     const missingLeaderError = new CallFailure(2, '"leader" field must be provided');
 
     expect(await captureError(client.call('leader', { name: 'none' }))).toEqual(

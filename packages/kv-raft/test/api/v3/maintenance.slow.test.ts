@@ -94,7 +94,7 @@ describe('the Cluster service', () => {
 });
 
 describe('the Maintenance service', () => {
-  it('reports the status, and rejects puts while a NOSPACE alarm is active', async () => {
+  it('rejects puts while a NOSPACE alarm is active, and reports the alarm in Status', async () => {
     const alarm = { memberId: id, alarm: alarmKind.noSpace };
     const activated = await client.call('alarm', { ...alarm, action: alarmAction.activate });
     const status = await client.call('status', {});

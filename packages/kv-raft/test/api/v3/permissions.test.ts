@@ -66,7 +66,7 @@ const compaction = compactionRequest.encode({ revision: 2 });
 
 describe('a user who has lost the root role', () => {
   it.each([true, false])(
-    'cannot change anything through a lagging member (auth enabled there: %s)',
+    'cannot change anything through a lagging member (which knows that auth is enabled: %s)',
     async (isEnabledLocally) => {
       const { stale, committed, removed } = createFixture();
       // In the other case, the member lags so far that it has not seen auth being enabled.
@@ -96,7 +96,7 @@ describe('a user who has lost the root role', () => {
   );
 });
 
-it("checks a queued range's permissions when it starts to run", async () => {
+it('checks permissions when a queued range read starts, not when it arrives', async () => {
   const { stale } = createFixture();
   const { auth, store } = stale.machine;
   auth.enable();

@@ -8,7 +8,7 @@ import { readResponse, open } from '../../support/exchange.js';
 import { singleMemberArgs, startFromArgs, temporaryDirectory } from '../../support/member.js';
 import { CallFailure, V3Client } from '../../support/v3-client.js';
 
-it('can stop after peers connected during its startup', async () => {
+it('stops cleanly even if peers connected while it was starting', async () => {
   await using directory = await temporaryDirectory();
   const [port = 0] = await freePorts(1);
   const listenArgs = ['--listen-peer-urls', `http://127.0.0.1:${port}`, '--enable-v3'];
@@ -72,7 +72,7 @@ it('stops promptly even if clients keep reconnecting', async () => {
   await Promise.all(clients);
 });
 
-it("drops open calls without an error after the grace period, with etcd's failover", async () => {
+it('drops open streams without a gRPC status when it stops with --failover=etcd', async () => {
   await using directory = await temporaryDirectory();
   const args = [...singleMemberArgs(directory.path), '--enable-v3', '--failover=etcd'];
   const member = await startFromArgs(args);
@@ -98,7 +98,7 @@ it("drops open calls without an error after the grace period, with etcd's failov
   expect(await outcomes).toEqual([silentEnd, silentEnd, connectionReset]);
 });
 
-it('rejects JSON calls during shutdown with an error that shows they were not executed', async () => {
+it('rejects JSON calls during shutdown with a retryable 503 error', async () => {
   await using directory = await temporaryDirectory();
   const args = [...singleMemberArgs(directory.path), '--enable-v3', '--failover=quick'];
   const member = await startFromArgs(args);

@@ -52,7 +52,7 @@ describe('a watch', () => {
     expect(summarize(canceled)).toEqual([0, 'canceled']);
   });
 
-  it('starts at the requested revision, and explains why it rejects a request', async () => {
+  it('replays history from a start revision, and gives the reason when a request is invalid', async () => {
     const revision = await put('h', '1');
     await put('h', '2');
     await client.call('compact', { revision });
@@ -83,7 +83,7 @@ describe('a watch', () => {
     ]);
   });
 
-  it('catches up from history after backpressure, and reports progress only once caught up', async () => {
+  it('loses no events while the client is paused, and reports progress only after catching up', async () => {
     const stream = client.open('watch');
     stream.send({ createRequest: { key: 's/', rangeEnd: 's0' } });
     await stream.next();

@@ -31,7 +31,7 @@ describe('member IDs', () => {
       'http://127.0.0.1:21086/aaaae645eb20d65bb8f58bc143410903/',
       'd35864990fc5a676',
     ],
-  ])('hashes %j and %s to %s', (urls, token, id) => {
+  ])('derives the ID from peer URLs %j and token %s: %s', (urls, token, id) => {
     expect(memberId(urls, token)).toBe(id);
   });
 
@@ -50,7 +50,7 @@ describe('cluster IDs', () => {
   it.each([
     [['3eb62a060376dacc', 'ce8089838476e6cc', 'cf6ab4148ad210d'], 'cae4294677cabe07'],
     [['da29ac759316a6e6', '6d950fb351cbda65', 'c2cac0fb2e3992ed'], 'b5dcd11575fe1d3d'],
-  ])('hashes %j, in any order, to %s', (ids, id) => {
+  ])('derives the ID from member IDs %j in any order: %s', (ids, id) => {
     expect(clusterId(ids)).toBe(id);
     expect(clusterId([...ids].reverse())).toBe(id);
   });

@@ -5,7 +5,7 @@ import { withMemberNames } from '../../../src/member/common/member-names.js';
 import { startSingleMember } from '../../support/member.js';
 
 describe('withMemberNames', () => {
-  it('logs only the ID until the name is known, and then both', () => {
+  it("adds a member's name next to its ID once the name is known", () => {
     const names = new Map<unknown, string>([
       ['a1', ''],
       [7, 'no member'],
@@ -31,7 +31,7 @@ describe('withMemberNames', () => {
     ]);
   });
 
-  it('names the leader from the first election on', async () => {
+  it("adds the leader's name to the log line of the first election", async () => {
     const member = await startSingleMember();
     onTestFinished(() => member[Symbol.asyncDispose]());
 

@@ -54,13 +54,13 @@ describe('membership change validation', () => {
     ['update', 'a1', 'http://a1', undefined],
     ['addLearner', 'd4', 'http://d4', undefined],
     ['promote', 'a1', 'http://a1', 'votes-already'],
-  ])('checks %s of %s with URL %s (rejection: %s)', (kind, id, url, expected) => {
+  ])('%s of member %s with peer URL %s gives the rejection %s', (kind, id, url, expected) => {
     const rejection = validateChange(makeChange(kind, id, url), parseMembers('a1 b2'));
 
     expect(rejection?.kind === 'learner' ? rejection.problem : rejection?.kind).toBe(expected);
   });
 
-  it('rejects a second learner, but allows promoting or updating the first and adding a voter', () => {
+  it('rejects a second learner, but allows other changes while one exists', () => {
     const members = parseMembers('a1 ~l4');
     const validate = (kind: ChangeKind, id: string) =>
       validateChange(makeChange(kind, id), members);
@@ -80,7 +80,7 @@ describe('membership change validation', () => {
     ['~l4', undefined, 'promote', false],
     ['~l4', 0, 'remove', true],
   ] as const)(
-    'checks learner %s with %s of 100 entries for %s (allowed: %s)',
+    'with learner %s at %s of 100 entries, "%s" is allowed: %s',
     (learnerSpec, match, kind, isAllowed) => {
       const progressDefaults = {
         next: 0,
@@ -122,13 +122,16 @@ describe('the check for enough started members', () => {
     ['a1? b2? ~l4', 'remove', 'l4', undefined],
     ['a1? b2?', 'update', 'a1', undefined],
     ['a1? b2?', 'addLearner', 'l4', undefined],
-  ])('checks cluster [%s] for %s of %s (rejection: %s)', (memberSpec, kind, id, expected) => {
-    const reason = `re-configuration failed due to not enough started members: ${expected}`;
+  ])(
+    'in cluster [%s], %s of member %s gives the rejection: %s',
+    (memberSpec, kind, id, expected) => {
+      const reason = `re-configuration failed due to not enough started members: ${expected}`;
 
-    expect(checkStartedQuorum(makeChange(kind, id), parseMembers(memberSpec))).toEqual(
-      expected === undefined ? undefined : { kind: 'unsafe', reason },
-    );
-  });
+      expect(checkStartedQuorum(makeChange(kind, id), parseMembers(memberSpec))).toEqual(
+        expected === undefined ? undefined : { kind: 'unsafe', reason },
+      );
+    },
+  );
 });
 
 describe('the check for enough members connected for five seconds', () => {
@@ -194,7 +197,7 @@ describe('the check for enough members connected for five seconds', () => {
     ['a1 b2 ~l4', 'promote', 'l4', undefined, { l4: 9e3 }],
     ['a1 b2', 'update', 'b2', undefined, { b2: 1 }],
   ])(
-    'checks cluster [%s] for %s of %s (rejection: %s)',
+    'in cluster [%s], %s of member %s gives the rejection: %s',
     (memberSpec, kind, id, expected, uptimesMs) => {
       const rejection = checkConnectedQuorum(
         makeChange(kind, id),

@@ -30,7 +30,7 @@ function rejectedOutcome(names: string): unknown {
 }
 
 describe('the first v3 command', () => {
-  it('is rejected by every member while one runs an older version', async () => {
+  it('is rejected on all members until the last outdated member is upgraded', async () => {
     const oldMembers = new Set(['c3']);
     const cluster = startMixedCluster(oldMembers);
     await waitUntilHealthy(cluster, await cluster.leader());
@@ -49,7 +49,7 @@ describe('the first v3 command', () => {
     expect(await cluster.waitFor(write(follower))).toEqual({ ok: true, answer: 1 });
   });
 
-  it('is accepted while a member is down, if that member published its level earlier', async () => {
+  it('is accepted while a member is down, if that member published its v3 support earlier', async () => {
     const cluster = startMixedCluster(new Set());
     await waitUntilHealthy(cluster, await cluster.leader());
     const [downMember, other] = await cluster.followers();
@@ -128,7 +128,7 @@ describe('FeatureGate', () => {
   const learnersPrefix =
     'learners can be added once all members support them; not yet supported by: ';
 
-  it('stays closed on a new leader until it has applied an entry of its term', () => {
+  it('blocks v3 and learners on a new leader until it has applied an entry of its term', () => {
     const { gate, position } = createGate();
     position.term = 2;
     const names = 'b2 (has not started), c3 (has not started)';
@@ -145,7 +145,7 @@ describe('FeatureGate', () => {
     ]);
   });
 
-  it('prefers the level reported on a connection to the published level', () => {
+  it("trusts the feature level from a peer's handshake over the one that it published", () => {
     const { gate, publish } = createGate();
     const checkSupport = (): unknown => [gate.supports('b2'), gate.supports('b2', learners)];
     const support = [checkSupport()];
@@ -170,14 +170,14 @@ describe('FeatureGate', () => {
     expect([v3Reason, learnersReason]).toEqual([undefined, `${learnersPrefix}name-b2`]);
   });
 
-  it('waits for a connected v2-only member that has not published yet', () => {
+  it('blocks v3 while a v2-only member is connected, even if it has not published yet', () => {
     const { gate } = createGate();
     gate.onPeerUp('c3', v2);
 
     expect(gate.checkClusterSupport()).toBe(`${v3Prefix}c3 (has not started)`);
   });
 
-  it('stays closed if the local member supports only v2', () => {
+  it('blocks v3 if the local member supports only v2', () => {
     const { gate, publish } = createGate(v2);
     publish('a1', learners);
 
@@ -187,7 +187,7 @@ describe('FeatureGate', () => {
     ]);
   });
 
-  it('names the unsupported member in a rejection, and recognizes only v3 rejections', () => {
+  it("formats rejections with the member's name, and isRejection matches only those for v3", () => {
     const { gate, publish } = createGate();
     publish('b2', v2);
 
@@ -207,7 +207,7 @@ describe('FeatureGate', () => {
     ['an applied learner', [], [learnerEntry], [learners], [learnersMessage]],
     ['a learner after v3 data', [learnerEntry], [v3Entry], [learners], [learnersMessage]],
   ])(
-    'opens permanently up to the level of %s',
+    'permanently enables the features needed by %s',
     (_label, entries, applied, reachedLevels, messages) => {
       const { gate, log, levels, apply, publish } = createGate();
       publish('b2', v2);
@@ -227,7 +227,7 @@ describe('FeatureGate', () => {
     },
   );
 
-  it('opens for v3 first and for learners later', () => {
+  it('raises the required level for a v3 entry, and again for a learner', () => {
     const { gate, levels } = createGate();
 
     for (const entry of [v3Entry, learnerEntry, v3Entry]) gate.scanEntries([entry]);

@@ -66,7 +66,7 @@ it('allows any change without the strict reconfig check', async () => {
   expect(await cluster.waitFor(remove(other.id)(leader))).toMatchObject({ ok: true });
 });
 
-it('requires five seconds of connection time, as seen by the member that gets the request', async () => {
+it('rejects a change sent to a member that has been connected for under five seconds', async () => {
   const cluster = await startHealthyCluster(['a1', 'b2', 'c3', 'd5', 'e6']);
   const leader = await cluster.leader();
   const [id] = [...cluster.members.keys()].filter((memberId) => memberId !== leader.id);
@@ -79,7 +79,7 @@ it('requires five seconds of connection time, as seen by the member that gets th
   expect(await cluster.waitFor(remove(leader.id)(restarted))).toMatchObject({ ok: true });
 });
 
-it("counts a silent member as connected, because etcd's connections stay open", async () => {
+it('still counts a silent member as connected, as etcd does', async () => {
   const cluster = await startHealthyCluster(['a1', 'b2', 'c3']);
   const leader = await cluster.leader();
   const [silent, other] = await cluster.followers();
@@ -91,7 +91,7 @@ it("counts a silent member as connected, because etcd's connections stay open", 
   expect(await cluster.waitFor(remove(other.id)(leader))).toMatchObject({ ok: true });
 });
 
-it('stops counting a member after five minutes of silence', async () => {
+it('treats a member as disconnected after five minutes of silence', async () => {
   const cluster = await startHealthyCluster(['a1', 'b2', 'c3']);
   const leader = await cluster.leader();
   const [silent, other] = await cluster.followers();
@@ -103,7 +103,7 @@ it('stops counting a member after five minutes of silence', async () => {
   expect((await cluster.waitFor(cluster.write(leader, 'k'))).ok).toBe(true);
 });
 
-it('adds a second member immediately, but no third while one of two is down', async () => {
+it('can always add a second member, but not a third while one of two is down', async () => {
   const singleMemberCluster = startCluster(['a1']);
   await waitForPublishedNames(singleMemberCluster, await singleMemberCluster.leader());
   expect(await singleMemberCluster.waitFor(add(singleMemberCluster.member('a1')))).toMatchObject({

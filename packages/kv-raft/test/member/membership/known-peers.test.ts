@@ -41,7 +41,7 @@ const peer = (id: string, hasStarted = false, host = id) => ({
 });
 
 describe('KnownPeers', () => {
-  it('lists the seeds until the log includes this member, and then the members in the log', () => {
+  it('uses the seed peers until this member appears in its own log', () => {
     const { applier, peers } = createFixture();
     const lists = [peers.list()];
     applier.apply(memberEntry(1, 'b2'));
@@ -53,7 +53,7 @@ describe('KnownPeers', () => {
     expect(lists).toEqual([[b2, c3], [b2, c3], [peer('b2')]]);
   });
 
-  it('marks a peer as started by a publish entry, even before it is applied', () => {
+  it('marks a peer as started once its publish entry is in the log, even if unapplied', () => {
     const { applier, peers } = createFixture();
     for (const [i, id] of ['a1', 'b2', 'c3'].entries()) applier.apply(memberEntry(i + 1, id));
 

@@ -41,7 +41,7 @@ function learnerRejection(problem: string): MemberOutcome {
 }
 
 describe('a learner', () => {
-  it('receives all writes, also by snapshot, and is not needed for quorum', async () => {
+  it('catches up from a snapshot and is not needed for quorum', async () => {
     const cluster = startV3Cluster(['a1'], { snapshotCount: 5, keptEntries: 1 });
     const leader = await cluster.leader();
     await waitUntilHealthy(cluster, leader);
@@ -67,7 +67,7 @@ describe('a learner', () => {
     expect(restarted.server.backend.raftStatus()).not.toHaveProperty('learner');
   });
 
-  it('serves clients after a restart without a leader', async () => {
+  it('starts serving clients after a restart even if there is no leader', async () => {
     const cluster = startV3Cluster(['a1']);
     const leader = await cluster.leader();
     await waitUntilHealthy(cluster, leader);
@@ -90,7 +90,7 @@ describe('a learner', () => {
     await cluster.until('the learner to be caught up', () => (backend.caughtUp ? true : undefined));
   });
 
-  it('can be promoted once it has started and caught up, and then counts toward quorum', async () => {
+  it('can be promoted to a voter only after it has started and caught up', async () => {
     const metrics = new MemberMetrics();
     const cluster = startV3Cluster(['a1'], { metrics });
     const leader = await cluster.leader();
@@ -153,7 +153,7 @@ describe('a learner', () => {
     expect(learner.server.backend.raft).toMatchObject({ role: 'follower', term });
   });
 
-  it('is limited to one at a time, and needs a unique peer URL', async () => {
+  it('cannot be added if there already is one, or if its peer URL is in use', async () => {
     const cluster = startV3Cluster(['a1']);
     const leader = await cluster.leader();
     await waitUntilHealthy(cluster, leader);
@@ -174,7 +174,7 @@ describe('a learner', () => {
 });
 
 describe('a cluster with a member on an older version', () => {
-  it('rejects learners on every member until that member is upgraded', async () => {
+  it('rejects new learners on all members until the old member is upgraded', async () => {
     const oldMembers = new Set<NodeId>(['c3']);
     const cluster = startCluster(['a1', 'b2', 'c3'], {
       makeV3: (id) => (oldMembers.has(id) ? undefined : new Counter()),
@@ -202,7 +202,7 @@ describe('a cluster with a member on an older version', () => {
     expect(upgraded.server.backend.members().filter(({ isLearner }) => isLearner)).toHaveLength(1);
   });
 
-  it('accepts a learner as soon as that member reports support on connecting', async () => {
+  it('accepts a learner once the old member reconnects with learner support', async () => {
     const cluster = startCluster(['a1', 'b2', 'c3'], {
       makeV3: (id) => (id === 'c3' ? undefined : new Counter()),
     });

@@ -11,26 +11,29 @@ const bootstrapEntries = ids.map((id, i) => memberEntry(i + 1, id));
 it.each([
   ['only the bootstrap entries', bootstrapEntries, { term: 1, vote: undefined, commit: 3 }],
   [
-    'the bootstrap entries and a vote for a member that did not know it',
+    'only the bootstrap entries and a vote in a later term',
     bootstrapEntries,
     { term: 9, vote: 'b2', commit: 3 },
   ],
   ['an empty log, like a joining member', [], { term: 0, vote: undefined, commit: 0 }],
-])('stops a known member that restarts with %s', async (_label, entries, hardState) => {
-  const cluster = startCluster(ids);
-  await waitForPublishedNames(cluster, await cluster.leader());
-  await cluster.kill('c3');
+])(
+  'stops a member that has run before if it restarts with %s',
+  async (_label, entries, hardState) => {
+    const cluster = startCluster(ids);
+    await waitForPublishedNames(cluster, await cluster.leader());
+    await cluster.kill('c3');
 
-  const wiped = cluster.start(
-    'c3',
-    new MemoryStorage({ clusterId: 'c1', memberId: 'c3' }, entries, hardState),
-  );
+    const wiped = cluster.start(
+      'c3',
+      new MemoryStorage({ clusterId: 'c1', memberId: 'c3' }, entries, hardState),
+    );
 
-  const error = await cluster.until('a fatal error', () => wiped.fatalErrors[0]);
-  expect(error).toMatchObject({ code: 'E_BOOTSTRAPPED_BEFORE' });
-});
+    const error = await cluster.until('a fatal error', () => wiped.fatalErrors[0]);
+    expect(error).toMatchObject({ code: 'E_BOOTSTRAPPED_BEFORE' });
+  },
+);
 
-it("detects lost data through a peer that has not applied the member's publish entry yet", async () => {
+it('stops a wiped member even if the only running peer is lagging behind', async () => {
   const cluster = startCluster(ids);
   const [lagging, lost] = await cluster.followers();
   lagging.storage.hold();
@@ -45,7 +48,7 @@ it("detects lost data through a peer that has not applied the member's publish e
   expect(error).toMatchObject({ code: 'E_BOOTSTRAPPED_BEFORE' });
 });
 
-it('keeps running a restarted member that still has its data', async () => {
+it('does not stop a restarted member that still has its data', async () => {
   const cluster = startCluster(ids);
   const leader = await cluster.leader();
   await waitForPublishedNames(cluster, leader);

@@ -151,18 +151,21 @@ describe('MemberChanges on the leader', () => {
     ['remove', 'b2', 'remove b2', { name: '', clientUrls: [] }],
     ['addLearner', 'd4', 'addLearner d4', { isLearner: true }],
     ['promote', 'l3', 'add l3', { name: 'name-l3' }],
-  ] as const)('proposes %s of %s as the entry "%s"', async (kind, id, entry, member) => {
-    const fixture = new Fixture({ learner: kind === 'promote' });
-    const outcomes = fixture.submit(kind, id, ['http://new']);
-    const scheduleCalls = fixture.scheduleCalls;
-    fixture.changes.flush();
+  ] as const)(
+    'turns the request "%s %s" into the log entry "%s"',
+    async (kind, id, entry, member) => {
+      const fixture = new Fixture({ learner: kind === 'promote' });
+      const outcomes = fixture.submit(kind, id, ['http://new']);
+      const scheduleCalls = fixture.scheduleCalls;
+      fixture.changes.flush();
 
-    expect(await fixture.flushAndApply()).toEqual([entry]);
-    expect(scheduleCalls).toBe(1);
-    expect(outcomes).toMatchObject([{ ok: true, member: { id, ...member } }]);
-    const isLearner = kind === 'addLearner' ? true : undefined;
-    expect(outcomes[0]?.ok === true && outcomes[0].member.isLearner).toBe(isLearner);
-  });
+      expect(await fixture.flushAndApply()).toEqual([entry]);
+      expect(scheduleCalls).toBe(1);
+      expect(outcomes).toMatchObject([{ ok: true, member: { id, ...member } }]);
+      const isLearner = kind === 'addLearner' ? true : undefined;
+      expect(outcomes[0]?.ok === true && outcomes[0].member.isLearner).toBe(isLearner);
+    },
+  );
 
   it('queues changes until the core accepts them, and ignores duplicates', async () => {
     const fixture = new Fixture();
@@ -182,7 +185,7 @@ describe('MemberChanges on the leader', () => {
     expect(rejections).toEqual([]);
   });
 
-  it('queues at most 64 changes, and schedules an iteration when a change is applied', () => {
+  it('rejects further changes once 64 are queued', () => {
     const fixture = new Fixture();
     const rejections: MemberRejection[] = [];
     for (let i = 1; i <= 65; i += 1)
@@ -195,7 +198,7 @@ describe('MemberChanges on the leader', () => {
   });
 
   it.each(['flush', 'resend'] as const)(
-    'drops queued changes on %s after losing leadership',
+    'drops its queued changes when %s() is called after losing leadership',
     async (method) => {
       const fixture = new Fixture();
       fixture.core.rejectReason = 'change-pending';
@@ -210,7 +213,7 @@ describe('MemberChanges on the leader', () => {
     },
   );
 
-  it('rejects changes that the membership, the feature gate or the core does not allow', async () => {
+  it('rejects a duplicate ID, an unsupported learner and the removal of the last voter', async () => {
     const fixture = new Fixture();
     const duplicate = fixture.submit('add', 'b2');
     fixture.gateRejection = 'not yet';
@@ -229,14 +232,17 @@ describe('MemberChanges on the leader', () => {
     expect(lastVoterRemoval).toEqual(rejectedOutcomes({ kind: 'unsafe', reason }));
   });
 
-  it.each([1, 2])('accepts a second learner only within learnersMax=%i', async (learnersMax) => {
-    const fixture = new Fixture({ learner: true, learnersMax });
-    fixture.submit('addLearner', 'd4');
+  it.each([1, 2])(
+    'accepts a second learner only if learnersMax (%i) allows it',
+    async (learnersMax) => {
+      const fixture = new Fixture({ learner: true, learnersMax });
+      fixture.submit('addLearner', 'd4');
 
-    expect(await fixture.flushAndApply()).toEqual(learnersMax === 1 ? [] : ['addLearner d4']);
-  });
+      expect(await fixture.flushAndApply()).toEqual(learnersMax === 1 ? [] : ['addLearner d4']);
+    },
+  );
 
-  it('makes an announced member a voter once it connects', async () => {
+  it('makes a newly added member a voter once it connects', async () => {
     const fixture = new Fixture({ learner: true });
     fixture.connected.add('b2').add('l3');
     fixture.apply('update', 'd4');
@@ -279,7 +285,7 @@ describe('MemberChanges on the leader', () => {
 });
 
 describe('MemberChanges on a follower', () => {
-  it('sends a change once the leader is reachable, and again only after resend()', async () => {
+  it('retries sending a change until the leader is reachable, then only on resend()', async () => {
     const fixture = new Fixture();
     fixture.follow(undefined);
     fixture.submit('add', 'd4');
@@ -330,7 +336,7 @@ describe('MemberChanges on a follower', () => {
     expect(fixture.sent).toEqual(['b2: add e5', 'b2: add g7']);
   });
 
-  it('rejects a change to a removed member locally', async () => {
+  it('rejects a change to a removed member without asking the leader', async () => {
     const fixture = new Fixture();
     fixture.apply('remove', 'b2');
     const outcomes = fixture.submit('update', 'b2');
@@ -351,11 +357,14 @@ describe('MemberChanges on a follower', () => {
     expect(afterUnstartedMember).toMatchObject([{ ok: false, refusal: { kind: 'unsafe' } }]);
     Object.assign(fixture.uptimesMs, { b2: 9_000, c3: 9_000 });
     fixture.submit('add', 'd4');
-    expect(fixture.scheduleCalls, 'the leader may know that they have started').toBe(1);
+    expect(
+      fixture.scheduleCalls,
+      'forwarded, because the leader may know that c3 has started',
+    ).toBe(1);
   });
 });
 
-describe('a rejection from the leader', () => {
+describe("the leader's rejection of a membership change", () => {
   async function submitAndReject(
     [kind, id]: readonly [ChangeKind, string],
     rejection: MemberRejection,
@@ -380,7 +389,7 @@ describe('a rejection from the leader', () => {
     ['promote', 'b2', { kind: 'learner', problem: 'votes-already' }, false],
     ['promote', 'l3', { kind: 'learner', problem: 'not-ready' }, false],
   ])(
-    'is delivered immediately for %s of %s: %o (resent: %s)',
+    'reaches the client immediately for "%s %s": %o (resent: %s)',
     async (kind, id, rejection, isResent) => {
       const { outcomes } = await submitAndReject([kind, id], rejection, isResent);
 
@@ -394,7 +403,7 @@ describe('a rejection from the leader', () => {
     ['add', 'd4', idExists, 'update'],
     ['addLearner', 'd4', { kind: 'peer-url-exists' }, 'addLearner'],
   ])(
-    'is deferred for %s of %s (%o) until its cause is applied locally',
+    'for "%s %s" (%o) waits until the conflicting change is applied locally',
     async (kind, id, rejection, changeKind) => {
       const { fixture, outcomes, immediateOutcomes } = await submitAndReject(
         [kind, id],
@@ -412,7 +421,7 @@ describe('a rejection from the leader', () => {
     },
   );
 
-  it('is also released by a snapshot that contains its cause', async () => {
+  it('reaches the client once a snapshot with the conflicting change is restored', async () => {
     const { fixture, outcomes } = await submitAndReject(['update', 'b2'], { kind: 'removed' });
     const { members } = fixture.applier;
     members.applyChange({
@@ -426,7 +435,7 @@ describe('a rejection from the leader', () => {
     expect(outcomes).toEqual(rejectedOutcomes({ kind: 'removed' }));
   });
 
-  it('is ignored for a resent change whose first copy is applied', async () => {
+  it('is ignored if the change was resent and the first attempt succeeded', async () => {
     const { fixture, outcomes } = await submitAndReject(['add', 'd4'], idExists, true);
     fixture.apply('update', 'd4', 1);
     await runEventLoop(1);
@@ -434,7 +443,7 @@ describe('a rejection from the leader', () => {
     expect(outcomes).toMatchObject([{ ok: true, member: { id: 'd4' } }]);
   });
 
-  it('is delivered on timeout if it is still deferred', async () => {
+  it('reaches the client on timeout if the conflicting change is never applied', async () => {
     const { fixture, outcomes } = await submitAndReject(['update', 'b2'], { kind: 'removed' });
     await fixture.clock.advance(7_000);
     fixture.changes.expire();

@@ -32,7 +32,7 @@ describe('membership changes', () => {
     }
   });
 
-  it('keeps working if an added member never starts, and can update and remove it', async () => {
+  it('keeps accepting writes and changes if an added member never starts', async () => {
     const cluster = startCluster(['a1']);
     const leader = await cluster.leader();
     await waitUntilHealthy(cluster, leader);
@@ -51,7 +51,7 @@ describe('membership changes', () => {
     expect(leader.server.backend.members()).toHaveLength(1);
   });
 
-  it('counts a new member toward quorum once it connects, even after a snapshot and a restart', async () => {
+  it('counts a new member toward quorum once it connects, even after a leader restart', async () => {
     const cluster = startCluster(['a1'], { snapshotCount: 5 });
     const leader = await cluster.leader();
     await waitUntilHealthy(cluster, leader);
@@ -75,7 +75,7 @@ describe('membership changes', () => {
     expect(withoutQuorum.ok).toBe(false);
   });
 
-  it('validates on the leader, not on a follower that has not seen the member yet', async () => {
+  it('removes a new member through a follower that does not know about it yet', async () => {
     const cluster = startCluster();
     const leader = await cluster.leader();
     const [lagging] = await cluster.followers();
@@ -95,7 +95,7 @@ describe('membership changes', () => {
     expect(lagging.server.backend.isRemoved(id)).toBe(true);
   });
 
-  it('validates a change against the result of the previous change', async () => {
+  it('rejects a duplicate addition while the first is committed but not yet applied', async () => {
     const cluster = startCluster();
     const leader = await cluster.leader();
     await waitUntilHealthy(cluster, leader);
@@ -174,7 +174,7 @@ describe('membership changes', () => {
     expect(Object.keys(progress as object)).not.toContain(follower.id);
   });
 
-  it("keeps a joining member's seed peers until its log includes it", async () => {
+  it('keeps a joining member connected to its seed peers until it appears in its own log', async () => {
     const entries = ['a1', 'b2'].map((id, i) => memberEntry(i + 1, id));
     const identity = { clusterId: 'c1', memberId: 'e5' };
     const storage = new MemoryStorage(identity, entries, makeHardState(1, entries.length));
@@ -214,7 +214,7 @@ describe('membership changes', () => {
   });
 
   it.each(['a follower', 'the leader'])(
-    'removes %s under load, and each of its writes is applied or reported as not applied',
+    'reports the correct outcome of every write to %s while it is being removed',
     async (removedRole) => {
       const cluster = startCluster();
       const leader = await cluster.leader();

@@ -3,7 +3,7 @@ import { RecordingLog } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { FullDisk } from '../../../src/member/raft/full-disk.js';
 
-it('transfers leadership when the disk fills up, and retries only while a save is blocked', async () => {
+it('transfers leadership when the disk fills up, and retries only while a write is blocked', async () => {
   const log = new RecordingLog();
   const host = { isSaving: false };
   let reportSpace: (state: 'full' | 'ok') => void = () => undefined;
@@ -40,7 +40,7 @@ it('transfers leadership when the disk fills up, and retries only while a save i
 
   expect(transferCounts, 'transfers started after each tick').toEqual([0, 1, 1, 2, 2]);
   expect(log.lines.map(({ message }) => message)).toEqual([
-    'disk is full: writes are refused',
+    'disk is full: writes are rejected',
     'disk has space again',
   ]);
 });

@@ -45,9 +45,9 @@ describe('leadership transfer', () => {
   it.each([
     ['the connected voter with the longest log', ['b2', 'c3', 'd4'], undefined, ['c3']],
     ['the connected voter with the longest log', ['c3', 'd4', 'f6'], undefined, ['c3']],
-    ['the first of equally good voters', ['b2', 'd4', 'f6'], undefined, ['b2']],
+    ['the first voter if logs are equally long', ['b2', 'd4', 'f6'], undefined, ['b2']],
     [
-      'the longest-connected voter, given upSince',
+      'the longest-connected voter, if connectedSince is set',
       ['b2', 'c3', 'd4'],
       { b2: 3, c3: 7, d4: 1 },
       ['b2'],

@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { Leadership, shouldCampaignFirst } from '../../../src/member/raft/leadership.js';
 import { startCluster } from '../../support/test-cluster.js';
 
-it('logs the candidacy and each vote once', async () => {
+it('logs one line for the candidate and one for each vote in an election', async () => {
   const cluster = startCluster();
   const leader = await cluster.leader();
   const { term } = leader.server.backend.raft;
@@ -58,7 +58,7 @@ describe('Leadership', () => {
     role: leader === 'a1' ? 'leader' : 'follower',
   });
 
-  it('considers a state recorded only if both leader and term match', () => {
+  it('isRecorded is true only for the last recorded leader and term', () => {
     const [clock, logger] = [new ManualClock(), new RecordingLog()];
     const leadership = new Leadership({ self: 'a1', clock, logger, soft: softState(1) });
     leadership.record(softState(2, 'b2'));

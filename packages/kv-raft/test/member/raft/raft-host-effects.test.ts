@@ -20,7 +20,7 @@ const reply: Message = { ...heartbeat, kind: 'heartbeatReply' };
 const soft = { role: 'leader', term: 3, vote: 'me', leader: 'me' } as const;
 
 describe('a RaftHost iteration', () => {
-  it('sends, applies, reports reads and saves, then sends the messages that needed the save', async () => {
+  it('handles a Ready in order, and sends disk-dependent messages only after the save', async () => {
     const fixture = await startHost();
 
     const firstPass = await fixture.runReady({
@@ -50,7 +50,7 @@ describe('a RaftHost iteration', () => {
     expect(await fixture.runUntilIdle()).toEqual([['iteration']]);
   });
 
-  it('starts the next write before it reports the previous one as saved', async () => {
+  it('starts the next disk write before it reports the previous one as saved', async () => {
     const fixture = await startHost();
     fixture.storage.hold();
     await fixture.runReady({ entries: entries(1, 1, 1) });
@@ -60,14 +60,14 @@ describe('a RaftHost iteration', () => {
     expect(await fixture.runPass()).toEqual(['write 2, commit undefined', 'saved 1', 'saved 2']);
   });
 
-  it('runs once for several schedule() calls', async () => {
+  it('runs only once if schedule() is called several times', async () => {
     const fixture = await startHost();
     for (let i = 0; i < 3; i += 1) fixture.host.schedule();
 
     expect(await fixture.runUntilIdle()).toEqual([['iteration']]);
   });
 
-  it('is not scheduled by a message that produces no Ready', async () => {
+  it('is not scheduled if a message leaves the Raft core with nothing to do', async () => {
     const fixture = await startHost();
     fixture.host.step(heartbeat);
     const idlePasses = await fixture.runUntilIdle();
@@ -84,7 +84,7 @@ describe('a RaftHost iteration', () => {
     ]);
   });
 
-  it('yields to socket I/O after 32 Readys', async () => {
+  it('yields to socket I/O after handling 32 Ready objects', async () => {
     const fixture = await startHost();
     fixture.storage.hold();
     await fixture.runReady({ entries: entries(1, 1, 1) });
@@ -101,7 +101,7 @@ describe('a RaftHost iteration', () => {
 });
 
 describe('RaftHost timers', () => {
-  it('ticks the core, and saves a lone commit index on every tenth tick', async () => {
+  it('ticks the core, and saves a changed commit index on every tenth tick', async () => {
     const fixture = await startHost();
     await fixture.runReady({ hardState: makeHardState(1, 5) });
     await fixture.runUntilIdle();
@@ -122,7 +122,7 @@ describe('RaftHost timers', () => {
     expect(laterPasses.at(-1)).toEqual(['tick', 'write 0, commit 5', 'iteration']);
   });
 
-  it("wakes the core only for its latest wake request, with that request's token", async () => {
+  it('replaces a pending wake-up timer when the core requests a new one', async () => {
     const fixture = await startHost();
     await fixture.runReady({ wake: { afterMs: 10, token: 4 } });
     await fixture.runReady({ wake: { afterMs: 20, token: 5 } });
@@ -176,7 +176,7 @@ describe('committed entries', () => {
     ]);
   });
 
-  it('wait for a long command to finish', async () => {
+  it('are not applied until an earlier long-running command has finished', async () => {
     const fixture = await startHost();
 
     const firstPass = await fixture.runReady({
@@ -200,7 +200,7 @@ describe('committed entries', () => {
     ]);
   });
 
-  it('leave the membership stale exactly until a membership change is applied', async () => {
+  it('keep hasStaleMembership true until their membership change is applied', async () => {
     const fixture = await startHost();
     const [large, long] = textEntries(1, 'x'.repeat(256 * 1024), 'long');
     const committed = [large!, memberEntry(2, 'd4'), { ...long!, index: 3 }];
@@ -223,7 +223,7 @@ describe('a snapshot from the leader', () => {
     await writer.finish();
   }
 
-  it('is restored in steps, delays later entries, and skips the entries that it covers', async () => {
+  it('is restored before later entries are applied, skipping those that it covers', async () => {
     const fixture = await startHost();
     await storeSnapshot(fixture, 50, 'some content');
 
@@ -249,7 +249,7 @@ describe('a snapshot from the leader', () => {
     expect(fixture.host.hasStaleMembership).toBe(false);
   });
 
-  it('cancels a long command, and later ones still run one step per pass', async () => {
+  it('interrupts a long-running command without affecting the pace of later ones', async () => {
     const fixture = await startHost();
     fixture.state.yieldsInRestore = false;
     await storeSnapshot(fixture, 50, 'content');
@@ -263,7 +263,7 @@ describe('a snapshot from the leader', () => {
   });
 
   it.each(['while it is read', 'between restore steps'])(
-    'is superseded by a newer snapshot %s',
+    'is abandoned if a newer snapshot arrives %s',
     async (phase) => {
       const fixture = await startHost();
       await storeSnapshot(fixture, 50, 'old');
@@ -291,7 +291,7 @@ describe('a snapshot from the leader', () => {
 });
 
 describe('a stopped RaftHost', () => {
-  it('reports a fatal error once and then does nothing', async () => {
+  it('reports a fatal error once, and then ignores all input and timers', async () => {
     const fixture = await startHost();
     await fixture.runReady({ wake: { afterMs: 10, token: 1 } });
     fixture.storage.hold();

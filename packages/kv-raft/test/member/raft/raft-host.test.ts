@@ -3,7 +3,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { Counter, slowAddCommand } from '../../support/counter.js';
 import { TestCluster, waitForPublishedNames, runEventLoop } from '../../support/test-cluster.js';
 
-it('handles pending input before overdue ticks after a stall', async () => {
+it('handles pending input before overdue ticks, so that a stall causes no election', async () => {
   let stalled = false;
   const deferred: (() => void)[] = [];
   const defer = (run: () => void): void => {
@@ -52,7 +52,7 @@ it('applies a long backlog of entries in steps, yielding in between', async () =
   expect(Math.max(...appliedPerCallback)).toBeLessThanOrEqual(3);
 });
 
-it('confirms the reads of other members while it applies a long command', async () => {
+it('answers ReadIndex requests from peers while it applies a long-running command', async () => {
   const counters = new Map<string, Counter>();
   const makeV3 = (id: string): Counter => {
     const counter = new Counter();

@@ -36,7 +36,7 @@ function createFixture(): {
   return { clock, stats, send: (message) => stats.onSend([message]) };
 }
 
-it('counts messages sent via the released through() wrapper', () => {
+it('counts the messages that are sent via a transport wrapped by through()', () => {
   const { stats } = createFixture();
   const sent: Message[] = [];
 
@@ -143,7 +143,7 @@ describe('follower statistics', () => {
     expect(standardDeviation).toBeCloseTo(Math.sqrt(200 / 4));
   });
 
-  it('measures from the first unacknowledged append to the reply that covers it', async () => {
+  it('measures latency from the oldest unacknowledged append if several are in flight', async () => {
     const { clock, stats, send } = createFixture();
     send(append());
     await clock.advance(1);
@@ -165,7 +165,7 @@ describe('follower statistics', () => {
     ]);
   });
 
-  it('counts a rejected append or a disconnect as a failure, and restarts the measurement', async () => {
+  it('counts a rejected append or a disconnect as a failure', async () => {
     const { clock, stats, send } = createFixture();
     send(append(5));
     await clock.advance(100);
@@ -181,7 +181,7 @@ describe('follower statistics', () => {
     expect(follower).toMatchObject({ latency: { maximum: 1 }, counts: { success: 1, fail: 2 } });
   });
 
-  it('ignores replies from a peer that was sent nothing, and clears everything on reset', () => {
+  it('tracks only the peers that were sent an append, until reset() clears them', () => {
     const { stats, send } = createFixture();
     stats.onReceive(reply(5));
     stats.onReceive(reply(5, false));

@@ -27,7 +27,7 @@ class Fixture {
 }
 
 describe('SaveQueue', () => {
-  it('reports a Ready as saved, with its messages, only once it is on disk', async () => {
+  it('reports a Ready as saved only once it is on disk', async () => {
     const { storage, queue, events } = new Fixture();
     storage.hold();
     queue.add(makeReady(1, { entries: entries(1, 2, 1), messagesAfterSave: [message(1)] }));
@@ -42,7 +42,7 @@ describe('SaveQueue', () => {
     expect(events).toEqual(['saved 1', 'message 1']);
   });
 
-  it('combines all Readys that arrive during a save into one batch', async () => {
+  it('combines everything that arrives during a save into one batch', async () => {
     const { storage, queue, events } = new Fixture();
     storage.hold();
     for (let i = 1; i <= 6; i += 1) {
@@ -59,7 +59,7 @@ describe('SaveQueue', () => {
     expect(storage.saved.map(({ runs }) => runs.flat().length)).toEqual([1, 5]);
   });
 
-  it('completes a Ready that needs no sync immediately, or with the batch in flight', async () => {
+  it('reports a Ready with nothing to write immediately, unless a save is in flight', async () => {
     const { storage, queue, events } = new Fixture();
     queue.add(makeReady(1, { messagesAfterSave: [message(1)] }));
     const immediateEvents = [...events];
@@ -77,7 +77,7 @@ describe('SaveQueue', () => {
     expect(events.slice(2)).toEqual(['saved 3', 'message 3']);
   });
 
-  it('completes a Ready that needs no sync only after all earlier Readys', async () => {
+  it('reports a Ready with nothing to write only after all earlier ones are saved', async () => {
     const { storage, queue, events } = new Fixture();
     storage.hold();
     queue.add(makeReady(1, { entries: entries(1, 1, 1) }));
@@ -95,7 +95,7 @@ describe('SaveQueue', () => {
     expect(events.slice(1)).toEqual(['saved 3', 'message 3']);
   });
 
-  it('saves a lone commit index with the next batch, or when idle', async () => {
+  it('saves a new commit index with the next batch, or on its own when idle', async () => {
     const { storage, queue } = new Fixture();
     queue.add(makeReady(1, { entries: entries(1, 3, 1), hardState: makeHardState(1, 0) }));
     queue.add(makeReady(2, { hardState: makeHardState(1, 2) }));
@@ -145,7 +145,7 @@ describe('SaveQueue', () => {
     expect(storage.saved[0]?.runs.flat().map(({ index }) => index)).toEqual([51, 52]);
   });
 
-  it('reports a failed save, and nothing as saved', async () => {
+  it('reports a failed save, and does not report its Ready as saved', async () => {
     const { storage, queue, events } = new Fixture();
     storage.hold();
     queue.add(makeReady(1, { entries: entries(1, 1, 1), messagesAfterSave: [message(1)] }));
@@ -157,7 +157,7 @@ describe('SaveQueue', () => {
     expect(events).toEqual(['failed: writing the log failed: EIO']);
   });
 
-  it('reports a failure to save a lone commit index', async () => {
+  it('reports a failure while saving only the commit index', async () => {
     const { storage, queue, events } = new Fixture();
     storage.fail();
     queue.add(makeReady(1, { hardState: makeHardState(1, 3) }));

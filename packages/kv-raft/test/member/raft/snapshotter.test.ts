@@ -22,12 +22,12 @@ it.each([
     false,
   ],
   [
-    'does not snapshot a large state after a small change',
+    'does not snapshot a large state if the new entries are comparatively small',
     { entries: 11, bytes: 20 * MiB, lastBytes: 100 * MiB },
     false,
   ],
   [
-    'snapshots a large state after half its size in new bytes',
+    'snapshots a large state once the new entries exceed half its size',
     { entries: 11, bytes: 51 * MiB, lastBytes: 100 * MiB },
     true,
   ],
@@ -192,7 +192,7 @@ describe('Snapshotter', () => {
     expect(metricLines.map((line) => line.split(' ')[1])).toEqual(['0.02', '2']);
   });
 
-  it('writes 128 KiB chunks, one snapshot at a time, and never starts during a long command', async () => {
+  it('writes one snapshot at a time, in 128 KiB chunks', async () => {
     const fixture = new Fixture();
     fixture.stateBytes = 300 * 1024;
     let resume = (): void => undefined;
@@ -232,17 +232,20 @@ describe('Snapshotter', () => {
         return fixture;
       },
     ],
-  ])('uses the entry count alone only if %s was at most 4 MiB', async (_label, createFixture) => {
-    const small = await createFixture(4 * MiB);
-    const large = await createFixture(4 * MiB + 1);
-    const lastIndex = small.applier.appliedIndex;
+  ])(
+    'ignores snapshotCount for small entries if %s exceeded 4 MiB',
+    async (_label, createFixture) => {
+      const small = await createFixture(4 * MiB);
+      const large = await createFixture(4 * MiB + 1);
+      const lastIndex = small.applier.appliedIndex;
 
-    expect(await small.apply(2)).toEqual([]);
-    expect(await small.apply(1)).toEqual(completeSnapshot(lastIndex + 3));
-    expect(await large.apply(3)).toEqual([]);
-  });
+      expect(await small.apply(2)).toEqual([]);
+      expect(await small.apply(1)).toEqual(completeSnapshot(lastIndex + 3));
+      expect(await large.apply(3)).toEqual([]);
+    },
+  );
 
-  it('waits for half the size of a large state in new bytes, every time', async () => {
+  it('snapshots a large state each time the new entries exceed half its size', async () => {
     const bytes = 10 * MiB;
     const fixture = new Fixture({ index: 3, bytes });
     fixture.stateBytes = bytes;
@@ -256,14 +259,14 @@ describe('Snapshotter', () => {
     }
   });
 
-  it('does not commit a snapshot if one from the leader was installed meanwhile', async () => {
+  it('discards its snapshot if one from the leader was installed in the meantime', async () => {
     const fixture = new Fixture();
     fixture.beforeChunk = () => fixture.snapshotter.onInstalled(3, 1_000);
 
     expect(await fixture.apply(3)).toEqual(['create 3', 'finish']);
   });
 
-  it('abandons a running snapshot on close, and waits for that', async () => {
+  it('abandons a running snapshot before close() resolves', async () => {
     const fixture = new Fixture();
     let resume = (): void => undefined;
     fixture.beforeChunk = () => new Promise((resolve) => (resume = resolve));
@@ -282,7 +285,7 @@ describe('Snapshotter', () => {
   });
 
   it.each(['beforeCreate', 'beforeChunk'] as const)(
-    'keeps the log and retries after as many entries if the disk is full (%s)',
+    'keeps the log and retries later if the disk is full (%s)',
     async (hook) => {
       const fixture = new Fixture();
       fixture[hook] = () => {
@@ -298,7 +301,7 @@ describe('Snapshotter', () => {
     },
   );
 
-  it('treats any other error as fatal', async () => {
+  it('treats an I/O error as fatal', async () => {
     const fixture = new Fixture();
     fixture.beforeChunk = () => {
       throw new Error('EIO');

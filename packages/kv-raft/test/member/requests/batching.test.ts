@@ -7,7 +7,7 @@ import { startCluster, runEventLoop } from '../../support/test-cluster.js';
 const mebibyte = 1024 * 1024;
 
 describe('proposal batching', () => {
-  it('sends all writes that arrive during a log write in one append', async () => {
+  it('sends all client writes that arrive during a disk write in one append message', async () => {
     const cluster = startCluster();
     const leader = await cluster.leader();
     const [follower] = await cluster.followers();
@@ -34,7 +34,7 @@ describe('proposal batching', () => {
     expect(appendSizes).toEqual([1, 3]);
   });
 
-  it('rejects writes once too much is uncommitted, even while the disks hang', async () => {
+  it('rejects writes above the limit of uncommitted bytes, even while the disks hang', async () => {
     const raft = { ...defaultConfig, random: seededPrng(1), maxUncommittedBytes: 4 * mebibyte };
     const cluster = startCluster(undefined, { raft });
     const leader = await cluster.leader();
@@ -51,7 +51,7 @@ describe('proposal batching', () => {
     expect(firstOutcome).toEqual({ ok: false, failure: 'E_RAFT_TOO_MANY_REQUESTS' });
   });
 
-  it('does not wait for the hung disk of a reelected leader whose earlier proposals were lost', async () => {
+  it('does not hold back writes for a reelected leader whose disk hangs', async () => {
     const cluster = startCluster();
     const oldLeader = await cluster.leader();
     await cluster.waitFor(cluster.write(oldLeader, 'warm-up'));
@@ -74,7 +74,7 @@ describe('proposal batching', () => {
       if (from === oldLeader.id && message.kind === 'append') oldLeader.storage.hold();
       return false;
     };
-    await cluster.until('the old leader leads again', () => {
+    await cluster.until('the old leader to be reelected', () => {
       const { leaderId } = oldLeader.server.backend.raft;
       if (leaderId === oldLeader.id) return true;
       void cluster.member(leaderId ?? newLeader.id).server.handOver(1_000);

@@ -47,7 +47,7 @@ class Fixture {
 }
 
 describe('EtcdReads', () => {
-  it('shares one request among concurrent reads, and the next among later reads', async () => {
+  it('batches concurrent reads into one ReadIndex request, and later reads into the next', async () => {
     const fixture = new Fixture();
     fixture.reads.flush();
     fixture.read('a', 'b');
@@ -66,7 +66,7 @@ describe('EtcdReads', () => {
     expect([await fixture.takeOutcomes(), fixture.requestedRounds]).toEqual([[], [1, 2]]);
   });
 
-  it('waits for the first confirmed index to be applied, despite a leader change or timeout', async () => {
+  it('keeps a confirmed read waiting for its index, despite a leader change or timeout', async () => {
     const fixture = new Fixture();
     fixture.read('a');
     fixture.reads.confirm(1, 7);
@@ -85,7 +85,7 @@ describe('EtcdReads', () => {
     expect(await fixture.takeOutcomes()).toEqual(['a ok']);
   });
 
-  it('retries every 500 ms until the request times out', async () => {
+  it('resends an unanswered ReadIndex request every 500 ms until it times out', async () => {
     const fixture = new Fixture();
     fixture.reads.expire();
     await fixture.clock.advance(3);
@@ -108,7 +108,7 @@ describe('EtcdReads', () => {
     expect(fixture.failedAndSlowCounts).toEqual(['0', '1']);
   });
 
-  it('fails only the first read on a leader change, then all reads that shared the next request', async () => {
+  it('fails only the first read on a leader change, and the rest on a second change', async () => {
     const fixture = new Fixture();
     fixture.reads.onLeaderChanged();
     fixture.read('a', 'b');

@@ -43,7 +43,7 @@ async function timed<T>(cluster: TestCluster, promise: Promise<T>): Promise<read
 }
 
 describe('a write in etcd failover mode', () => {
-  it('is lost with its leader, and only the new leader reports the leader failure', async () => {
+  it('times out without being applied if the leader dies before receiving it', async () => {
     const { cluster, leader, followers } = await startFixture();
     // Drop the forwarded writes while the leader is still running.
     cluster.network.shouldDrop = (message) => message.kind === 'propose';
@@ -83,7 +83,7 @@ describe('a write in etcd failover mode', () => {
     expect(cluster.localValue(follower, 'key')).toBe('kept');
   });
 
-  it('succeeds under the next leader if it was in flight during a full partition', async () => {
+  it('succeeds after a partition of all members heals, if it was already in flight', async () => {
     const { cluster, leader, followers } = await startFixture();
     cluster.network.stall(cluster.members.keys());
     const pending = Promise.all(
@@ -98,7 +98,7 @@ describe('a write in etcd failover mode', () => {
     expect(await cluster.waitFor(pending)).toMatchObject([{ ok: true }, { ok: true }]);
   });
 
-  it('is applied after its client timed out, if a partitioned leader receives it late', async () => {
+  it('can still be applied after it timed out, when a partitioned leader comes back', async () => {
     const { cluster, leader, followers } = await startFixture();
     cluster.network.stall([leader.id]);
     const pending = Promise.all(
@@ -143,7 +143,7 @@ describe('a write in etcd failover mode', () => {
     expect(elapsedMs).toBeLessThan(3 * electionTimeoutMs);
   });
 
-  it("fails with each API's own error if no leader is elected", async () => {
+  it('fails with E_RAFT_NEVER_SENT in v3 and E_RAFT_TIMEOUT in v2 if there is no leader', async () => {
     const { cluster, leader, followers } = await startFixture();
     for (const { id } of followers) await cluster.kill(id);
     await cluster.until('no leader', () =>
@@ -178,7 +178,7 @@ describe('a write in etcd failover mode', () => {
     expect(elapsedMs).toBeGreaterThanOrEqual(requestTimeoutMs - 100);
   });
 
-  it('reports a connection loss that happened while it was pending', async () => {
+  it('reports a lost connection if the link to the leader drops while it is pending', async () => {
     const { cluster, leader, followers } = await startFixture();
     const [follower] = followers;
     cluster.network.shouldDrop = (message) => message.kind === 'propose';
@@ -194,7 +194,7 @@ describe('a write in etcd failover mode', () => {
 });
 
 describe('a read in etcd failover mode', () => {
-  it('fails on a leader change if it is the first v3 read, while those after it succeed', async () => {
+  it('fails on a leader change only if it is first in the v3 read queue', async () => {
     const { cluster, leader, followers } = await startFixture();
     const [follower] = followers;
     await cluster.kill(leader.id);
@@ -213,7 +213,7 @@ describe('a read in etcd failover mode', () => {
     ]);
   });
 
-  it('waits for the first leader without failing, because etcd serves no clients before then', async () => {
+  it("waits for the cluster's first election instead of failing", async () => {
     const cluster = startCluster(undefined, { failover: 'etcd' });
     const [member] = [...cluster.members.values()];
 
@@ -222,7 +222,7 @@ describe('a read in etcd failover mode', () => {
     expect(await cluster.waitFor(Promise.resolve(pending))).toEqual({ ok: true });
   });
 
-  it('is retried if its v3 ReadIndex request is lost', async () => {
+  it('is retried if its ReadIndex request is lost (v3)', async () => {
     const { cluster, followers } = await startFixture();
     const [follower] = followers;
     cluster.network.shouldDrop = (message) => message.kind === 'readIndex';
@@ -237,7 +237,7 @@ describe('a read in etcd failover mode', () => {
     expect(elapsedMs).toBeLessThan(700);
   });
 
-  it('times out with its v3 ReadIndex request, while a queued read gets a new timeout', async () => {
+  it('times out on a partitioned leader without failing the read queued after it (v3)', async () => {
     const { cluster, leader } = await startFixture();
     const { backend } = leader.server;
     cluster.network.isolate(leader.id);
@@ -254,7 +254,7 @@ describe('a read in etcd failover mode', () => {
     expect(await cluster.waitFor(queuedRead)).toEqual(failedOutcome('E_RAFT_LEADER_CHANGED'));
   });
 
-  it('is lost like a write if it is a v2 quorum read', async () => {
+  it('times out like a write if the leader dies (v2 quorum read)', async () => {
     const { cluster, leader, followers } = await startFixture();
     await cluster.kill(leader.id);
     const pending = followers.map((member) => member.server.backend.readBarrier());
@@ -290,7 +290,7 @@ describe('an election in etcd failover mode', () => {
 });
 
 describe('a restarted member', () => {
-  it('keeps following a known leader when a peer connects afterward', async () => {
+  it('does not campaign when a peer connects if it already knows the leader', async () => {
     const cluster = startCluster(undefined, { failover: 'etcd' });
     await cluster.leader();
     const storage = await cluster.kill('a1');
@@ -349,7 +349,7 @@ function recordingDependencies(overrides: Partial<FailoverDependencies> = {}) {
 }
 
 describe('QuickFailover', () => {
-  it('retries requests that a lost leader may have received, and rejected proposals', () => {
+  it('retries pending requests after a leader change, a disconnect or a rejection', () => {
     const { calls, dependencies } = recordingDependencies();
     const quick = new QuickFailover(dependencies);
     const retryCalls = ['proposals requeueAll', 'changes resend', 'reads failAllRounds'];
@@ -375,7 +375,7 @@ describe('QuickFailover', () => {
   it.each([
     ['E_RAFT_TIMEOUT', undefined],
     ['E_RAFT_NO_LEADER', 5],
-  ])('fails a read with %s if leaderlessSince is %s', (failure, leaderlessSince) => {
+  ])('reports a read timeout as %s if leaderlessSince is %s', (failure, leaderlessSince) => {
     const leadership = { changeCount: 1, leaderSince: 0, leaderlessSince };
 
     expect(
@@ -387,44 +387,49 @@ describe('QuickFailover', () => {
 describe('a write that times out in quick failover mode', () => {
   const [unset, longAgo] = [undefined, -1_000_000];
   it.each([
-    ['E_RAFT_TIMEOUT', 'an unchanged leader', { leaderlessSince: unset, leaderSince: longAgo }, 0],
+    [
+      'E_RAFT_TIMEOUT',
+      'the leader did not change',
+      { leaderlessSince: unset, leaderSince: longAgo },
+      0,
+    ],
     [
       'E_RAFT_TIMEOUT_LEADER_FAILED',
-      'a leader elected right after it started',
+      'a leader was elected right after the write started',
       { leaderlessSince: unset, leaderSince: 1 },
       0,
     ],
     [
       'E_RAFT_TIMEOUT_LEADER_FAILED',
-      'a leader elected within two election timeouts',
+      'a leader was elected within two election timeouts',
       { leaderlessSince: unset, leaderSince: 1_999 },
       0,
     ],
     [
       'E_RAFT_TIMEOUT',
-      'a leader elected after two election timeouts',
+      'a leader was elected after two election timeouts',
       { leaderlessSince: unset, leaderSince: 2_000 },
       0,
     ],
     [
       'E_RAFT_TIMEOUT',
-      'a leader elected as it started',
+      'a leader was elected just as the write started',
       { leaderlessSince: unset, leaderSince: 0 },
       0,
     ],
     [
       'E_RAFT_TIMEOUT_CONNECTION_LOST',
-      'a leader that was lost',
+      'the leader was lost after the write was sent',
       { leaderlessSince: 1, leaderSince: longAgo },
       0,
     ],
     [
       'E_RAFT_NO_LEADER',
-      'no leader at any time',
+      'there never was a leader',
       { leaderlessSince: 0, leaderSince: unset },
       undefined,
     ],
-  ])('fails with %s given %s', (failure, _label, leadership, sentAt) => {
+  ])('fails with %s if %s', (failure, _label, leadership, sentAt) => {
     const dependencies = { leadership, electionTimeoutMs } as unknown as FailoverDependencies;
 
     const actual = new QuickFailover(dependencies).classifyProposalTimeout({
@@ -489,7 +494,7 @@ describe('EtcdFailover', () => {
     expect(failures).toEqual([failure, failure]);
   });
 
-  it('reports a leader failure for requests that started up to two election timeouts before its election', async () => {
+  it('blames the old leader for timeouts of requests from shortly before the election', async () => {
     const clock = new ManualClock();
     const upSince = new Map([...voters].map((id) => [id, -1]));
     const { dependencies, etcdReads } = recordingDependencies({ clock, core: leader, upSince });
@@ -507,7 +512,7 @@ describe('EtcdFailover', () => {
     expect(failures).toEqual(['E_RAFT_TIMEOUT', leaderFailed, leaderFailed, 'E_RAFT_TIMEOUT']);
   });
 
-  it('rejects only local v3 proposals that it drops, and never retries', () => {
+  it('never retries a dropped proposal, and reports it only to local v3 clients', () => {
     const { calls, dependencies, etcdReads } = recordingDependencies();
     const failover = new EtcdFailover(dependencies, etcdReads);
 

@@ -36,7 +36,7 @@ const responseLine = (round: number, index?: number): string =>
   `to b2: ${JSON.stringify({ kind: 'readIndexAnswer', round, index })}`;
 
 describe('LeaderReads on the leader', () => {
-  it('responds once to each local or remote request', () => {
+  it('responds exactly once to each ReadIndex request, local or from a peer', () => {
     const { reads, lines } = new Fixture();
 
     expect(reads.requestReadIndex(70)).toBe(true);
@@ -53,7 +53,7 @@ describe('LeaderReads on the leader', () => {
     ]);
   });
 
-  it('fails pending requests when the core fails them, so that they can be retried', () => {
+  it('reports a failure to the requester if the Raft core fails a pending read', () => {
     const { reads, lines } = new Fixture();
     reads.requestReadIndex(70);
     reads.onPeerRequest('b2', 80);
@@ -64,7 +64,7 @@ describe('LeaderReads on the leader', () => {
     expect(lines.slice(2)).toEqual(['70 failed', responseLine(80)]);
   });
 
-  it('fails a request immediately if the core rejects it, and does not respond again', () => {
+  it('fails a request immediately if the Raft core rejects it', () => {
     const { core, reads, lines } = new Fixture();
     core.acceptsReads = false;
 

@@ -47,7 +47,7 @@ describe('Proposals', () => {
     ]);
   });
 
-  it('allocates sequence numbers for requests that are not commands', () => {
+  it('takeSequence() reserves a sequence number that no proposal uses', () => {
     const { proposals } = createProposals();
     void proposals.add(setCommand('a'));
     const allocated = proposals.takeSequence();
@@ -71,7 +71,7 @@ describe('Proposals', () => {
     ]);
   });
 
-  it('hands out each proposal once, and all of them again after requeueAll()', () => {
+  it('takeQueued() returns each proposal once, and again after requeueAll()', () => {
     const { proposals } = createProposals();
     void proposals.add(setCommand('a'));
     void proposals.add(setCommand('b'));
@@ -103,7 +103,7 @@ describe('Proposals', () => {
     expect(takeQueuedIds(proposals).map(({ sequence }) => sequence)).toEqual([1, 2]);
   });
 
-  it('ignores events for a proposal that has finished', async () => {
+  it('ignores a retry or a second result for a proposal that has finished', async () => {
     const { proposals } = createProposals();
     const pending = proposals.add(setCommand('a'));
     proposals.settle(1, 7);
@@ -115,7 +115,7 @@ describe('Proposals', () => {
     expect([proposals.size, takeQueuedIds(proposals)]).toEqual([0, []]);
   });
 
-  it('times out a proposal with the failure that the callback chooses', async () => {
+  it('fails a timed-out proposal with the error that the callback returns', async () => {
     const { clock, proposals } = createProposals();
     const pending = proposals.add(setCommand('a'));
     takeQueuedIds(proposals);
@@ -134,7 +134,7 @@ describe('Proposals', () => {
     expect(timedOut).toMatchObject([{ startedAt: 0, sentAt: 0 }]);
   });
 
-  it('never sends dropped proposals, but still completes one that was sent earlier', async () => {
+  it('dropQueued() lets unsent proposals time out, and does not affect sent ones', async () => {
     const { clock, proposals } = createProposals({ resendMs: Infinity });
     const sent = proposals.add(setCommand('sent'));
     takeQueuedIds(proposals);
@@ -234,7 +234,7 @@ describe('Proposals', () => {
     expect(await peek(resent)).toBe('pending');
   });
 
-  it('fails proposals with E_RAFT_REMOVED on removal, unless a snapshot may include them', async () => {
+  it('fails proposals as not applied on removal, unless a snapshot may include them', async () => {
     const { proposals } = createProposals();
     const sent = proposals.add(setCommand('sent'));
     takeQueuedIds(proposals);
@@ -249,7 +249,7 @@ describe('Proposals', () => {
     expect(await peek(later)).toEqual({ ok: false, failure: 'E_RAFT_REMOVED' });
   });
 
-  it('reports an unknown outcome for sent proposals on removal in etcd mode', async () => {
+  it('reports an unknown outcome for sent proposals if the member is removed in etcd mode', async () => {
     const { proposals } = createProposals({ emulatesEtcd: true });
     const sent = proposals.add(setCommand('sent'));
     takeQueuedIds(proposals);
@@ -261,7 +261,7 @@ describe('Proposals', () => {
     expect(await peek(waiting)).toEqual({ ok: false, failure: 'E_RAFT_REMOVED' });
   });
 
-  it('continues the sequence numbers in a new session, and owns both sessions', () => {
+  it('keeps counting sequence numbers after startSession(), and still owns the old session', () => {
     const { proposals } = createProposals();
     void proposals.add(setCommand('lost'));
     proposals.startSession();
@@ -283,7 +283,7 @@ describe('Proposals', () => {
     [true, { ok: false, failure: 'E_RAFT_TIMEOUT' }],
     [false, { ok: true, answer: undefined }],
   ])(
-    'times out a late result only in etcd mode (emulatesEtcd: %s)',
+    'ignores a result that arrives after the deadline only if emulatesEtcd is set (%s)',
     async (emulatesEtcd, outcome) => {
       const { clock, proposals } = createProposals({ emulatesEtcd, resendMs: Infinity });
       const inTime = proposals.add(setCommand('a'));

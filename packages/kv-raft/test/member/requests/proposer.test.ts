@@ -87,7 +87,7 @@ class Fixture {
 }
 
 describe('Proposer', () => {
-  it("rejects a peer's commands immediately without a leader, unless it relays", () => {
+  it("rejects a peer's commands immediately if there is no leader and relaying is off", () => {
     const fixture = new Fixture();
     Object.assign(fixture.core, {
       role: 'follower',
@@ -99,7 +99,7 @@ describe('Proposer', () => {
     expect(fixture.flush()).toEqual(['b2: rejected 7, not-leader']);
   });
 
-  it('appends each command once, those of peers before local ones', () => {
+  it('appends the commands from peers first, then the local ones', () => {
     const fixture = new Fixture();
     fixture.proposer.receive('b2', [command(7), command(8)]);
     fixture.submit();
@@ -208,7 +208,7 @@ describe('batching while the leader saves an uncommitted entry', () => {
     expect(fixture.flush()[0]).toBe('7 from b2');
   });
 
-  it('starts a new batch with the full size limit after a flush', () => {
+  it('resets the size of the batch after a flush', () => {
     const fixture = createSavingLeader();
     const almostFull = Buffer.alloc(2 ** 20 - 1 - command(7).length);
     fixture.proposer.receive('b2', [almostFull]);
@@ -220,7 +220,7 @@ describe('batching while the leader saves an uncommitted entry', () => {
   });
 });
 
-describe('relaying by a non-leader in etcd mode', () => {
+describe('a follower that relays commands (etcd mode)', () => {
   function createFollower(leader?: string): Fixture {
     const fixture = new Fixture({ relaysProposals: true });
     Object.assign(fixture.core, { role: 'follower', leader });
@@ -249,7 +249,7 @@ describe('relaying by a non-leader in etcd mode', () => {
     expect(fixture.flush()).toEqual(['7 from b2']);
   });
 
-  it('waits for the next tick before relaying commands back to their sender', () => {
+  it('waits for the next tick if the leader is the peer that sent the commands', () => {
     const fixture = createFollower('b2');
     fixture.proposer.receive('b2', [command(7)]);
     const beforeTick = fixture.flush();
@@ -272,7 +272,7 @@ describe('relaying by a non-leader in etcd mode', () => {
 });
 
 describe('a rejected command', () => {
-  it('is not reported if it was relayed', () => {
+  it('is not reported to a peer that only relayed it', () => {
     const fixture = new Fixture();
     fixture.core.rejectReason = 'too-much-uncommitted';
     fixture.proposer.receive('b2', [command(7)], true);
@@ -280,7 +280,7 @@ describe('a rejected command', () => {
     expect(fixture.flush()).toEqual([]);
   });
 
-  it('is reported to its sender by a non-leader that does not relay', () => {
+  it('is reported to the sending peer by a follower with relaying off', () => {
     const fixture = new Fixture();
     Object.assign(fixture.core, { role: 'follower', leader: 'b2', rejectReason: 'not-leader' });
     fixture.proposer.receive('b2', [command(7)]);
@@ -288,7 +288,7 @@ describe('a rejected command', () => {
     expect(fixture.flush()).toEqual(['b2: rejected 7, not-leader']);
   });
 
-  it('is reported to its sender, grouped by reason', () => {
+  it('is reported to the sending peer in one message per reason', () => {
     const fixture = new Fixture();
     fixture.gateRejection = v3Rejection;
     const v3Command = encodeRequest({ session: 9, sequence: 8, low: 1 }, v3Request);
@@ -313,7 +313,7 @@ describe('a rejected command', () => {
   it.each<readonly [string, string, string | undefined]>([
     ['too much is uncommitted', 'E_RAFT_TOO_MANY_REQUESTS', undefined],
     ['a member does not support it', 'E_V3_MEMBERS', v3Rejection],
-  ])('fails for its client if %s', async (label, failure, message) => {
+  ])("fails the client's request if %s", async (label, failure, message) => {
     const fixture = new Fixture();
     if (message === undefined) fixture.core.rejectReason = 'too-much-uncommitted';
     else fixture.gateRejection = message;
@@ -325,7 +325,7 @@ describe('a rejected command', () => {
   });
 
   it.each([true, false])(
-    'pauses proposing until the next tick only if it is retried (retried: %s)',
+    'pauses new proposals until the next tick only if it will be retried (%s)',
     (retries) => {
       const fixture = new Fixture();
       fixture.retries = retries;
@@ -344,7 +344,7 @@ describe('a rejected command', () => {
     },
   );
 
-  it('is passed to retryProposal as not local if a remote leader rejected it', () => {
+  it('is passed to retryProposal with isLocal=false if another member rejected it', () => {
     const { proposer, lines } = new Fixture();
     proposer.onRejected([3, 4], 'not-leader');
 

@@ -40,7 +40,7 @@ class Fixture {
 const ok = { ok: true } as const;
 
 describe('ReadBarrier', () => {
-  it('shares one round among waiting reads', async () => {
+  it('sends one ReadIndex request for all waiting reads', async () => {
     const fixture = new Fixture();
     const first = fixture.read();
     const second = fixture.read();
@@ -53,7 +53,7 @@ describe('ReadBarrier', () => {
     expect([first, second]).toEqual([[ok], [ok]]);
   });
 
-  it('forgets finished reads, and counts a read as slow at most once', async () => {
+  it('counts a timed-out read as slow once, and a completed read not at all', async () => {
     const fixture = new Fixture();
     fixture.read();
     fixture.barrier.flush();
@@ -66,7 +66,7 @@ describe('ReadBarrier', () => {
     expect(fixture.readsSlow.render().at(-1)).toBe('slow 1');
   });
 
-  it('does not complete a read with a round that started before it', async () => {
+  it('does not complete a read with a ReadIndex request that was sent before it', async () => {
     const fixture = new Fixture();
     fixture.read();
     fixture.barrier.flush();
@@ -101,7 +101,7 @@ describe('ReadBarrier', () => {
     expect(read).toEqual([ok]);
   });
 
-  it('retries a failed or overdue round, and ignores the old response', async () => {
+  it('retries a failed or overdue ReadIndex request, and ignores late responses to it', async () => {
     const fixture = new Fixture();
     await fixture.clock.advance(5_000);
     const read = fixture.read();
@@ -127,7 +127,7 @@ describe('ReadBarrier', () => {
     expect(read).toEqual([ok]);
   });
 
-  it('keeps at most two rounds in flight, and later reads share the next', async () => {
+  it('keeps at most two ReadIndex requests in flight, and batches the remaining reads', async () => {
     const fixture = new Fixture();
     const reads: ReadOutcome[][] = [];
     for (let i = 0; i < 5; i += 1) {
@@ -147,7 +147,7 @@ describe('ReadBarrier', () => {
     expect(reads).toEqual(Array(5).fill([ok]));
   });
 
-  it('times out both waiting and confirmed reads', async () => {
+  it('times out a read whether or not its index has been confirmed', async () => {
     const fixture = new Fixture();
     await fixture.clock.advance(5_000);
     const confirmed = fixture.read();
@@ -169,7 +169,7 @@ describe('ReadBarrier', () => {
     expect([confirmed, waiting]).toEqual([[failure], [failure]]);
   });
 
-  it('times out a read without a leader, with the failure that the callback chooses', async () => {
+  it('times out a read without a leader, with the error that the callback returns', async () => {
     const fixture = new Fixture();
     fixture.reachable = false;
     const read = fixture.read();
@@ -190,7 +190,7 @@ describe('ReadBarrier', () => {
     expect(startTimes).toEqual([0]);
   });
 
-  it('lets lost reads time out if retries are disabled, as in etcd', async () => {
+  it('lets reads time out if their request fails and retries are disabled', async () => {
     const fixture = new Fixture({ retryMs: undefined });
     const lost = [fixture.read()];
     fixture.barrier.flush();

@@ -52,7 +52,7 @@ describe('Applier', () => {
     expect(applier.appliedIndex).toBe(3);
   });
 
-  it('restores a snapshot atomically, even over many steps', () => {
+  it('keeps the old state visible until the last step of a snapshot restore', () => {
     const source = createApplier().applier;
     const target = createApplier().applier;
     for (let i = 1; i <= 2_000; i += 1) source.apply(setEntry(i, `k${i}`, 'x'.repeat(1_000)));
@@ -67,7 +67,7 @@ describe('Applier', () => {
     expect(target.store.hash()).toBe(source.store.hash());
   });
 
-  it('expires many nodes in steps and stays busy until it is done', () => {
+  it('expires a large number of keys in steps of 1,000', () => {
     const { applier, events } = createApplier();
     const count = 2_500;
     for (let i = 1; i <= count; i += 1) applier.apply(setEntry(i, `k${i}`, 'x', { expiration: 5 }));
@@ -122,7 +122,7 @@ describe('Applier', () => {
     expect(applyWithGap).toThrow(expect.objectContaining({ code: 'E_SNAPSHOT_CONTENT' }));
   });
 
-  it('completes a barrier without modifying the store', () => {
+  it('completes a read barrier entry without modifying the store', () => {
     const { applier, events } = createApplier();
     const data = encodeRequest({ session: 7, sequence: 4, low: 1 }, { kind: 'barrier' });
 
@@ -221,7 +221,7 @@ function v3Entry(index: number, command: V3Command, term = 1): Entry {
 }
 
 describe('Applier with a v3 state machine', () => {
-  it('includes v3 data in snapshots after the first v3 command, and restores it', () => {
+  it('includes v3 data in snapshots only after the first v3 command', () => {
     const { applier, events } = createApplier(new Counter());
     applier.apply(setEntry(1, 'a', 'x'));
     const before = {
@@ -268,7 +268,7 @@ describe('Applier with a v3 state machine', () => {
     expect(() => v2Applier.apply(v3Entry(1, addCommand(1)))).toThrow('entry 1 contains v3 data');
   });
 
-  it('runs a long command in steps, and applies and reports nothing until it finishes', () => {
+  it('applies no other entry until a long-running command has finished', () => {
     const { applier, events } = createApplier(new Counter());
     applier.apply(v3Entry(1, slowAddCommand(3)));
     const states: unknown[] = [];
@@ -283,7 +283,7 @@ describe('Applier with a v3 state machine', () => {
     expect([applier.appliedIndex, events]).toEqual([1, ['1 3']]);
   });
 
-  it('cancels a long command when a snapshot is restored', () => {
+  it('cancels a long-running command when a snapshot is restored', () => {
     const source = createApplier(new Counter()).applier;
     source.apply(setEntry(1, 'a', 'x'));
     const cleanups: string[] = [];
@@ -355,7 +355,7 @@ describe('Applier snapshot metadata', () => {
     expect(applier.snapshotMeta).toEqual(singleVoterMeta);
   });
 
-  it('records the applied requests of each session and its last index', () => {
+  it('records which requests of each client session have been applied', () => {
     const { applier } = createApplier();
     for (const sequence of [2, 1]) {
       applier.apply(setEntry(applier.appliedIndex + 1, 'a', 'x', { sequence }));
@@ -366,7 +366,7 @@ describe('Applier snapshot metadata', () => {
     expect(header).toMatchObject({ index: 2, sessions: [[7, 1, 2, [1, 2]]] });
   });
 
-  it("counts the applied bytes, and advances past a leader's empty entry", () => {
+  it("counts the bytes of applied entries, including a leader's empty entry", () => {
     const { applier, events } = createApplier();
     const empty = { ...membershipEntry(3, 'add', 'a1'), kind: 'empty', change: undefined } as const;
     const entries = [setEntry(1, 'a', 'x'), setEntry(2, 'b', 'xyz'), empty];

@@ -51,7 +51,7 @@ describe('Members', () => {
     expect(fixture.raftAttributes('9')).toEqual({ peerURLs: ['http://9:2380'] });
   });
 
-  it('keeps the URLs on promotion, and the learner flag on an update', () => {
+  it("keeps a learner's URLs when it is promoted, and its learner status when they change", () => {
     const fixture = new Fixture().change('addLearner', 'a1').change('update', 'a1', 'http://moved');
     const afterUpdate = [fixture.members.get('a1')?.isLearner, fixture.raftAttributes('a1')];
     fixture.change('add', 'a1', 'http://old');
@@ -128,6 +128,6 @@ it('reads the cluster version on reload', () => {
 it.each([
   ['{}', { peerUrls: [], session: 0, sequence: 0 }],
   ['{"peerUrls":["a"],"session":5,"sequence":6}', { peerUrls: ['a'], session: 5, sequence: 6 }],
-])('decodes the change context %s as %o', (text, context) => {
+])('decodes the payload %s of a membership entry as %o', (text, context) => {
   expect(decodeChangeContext(Buffer.from(text))).toEqual(context);
 });

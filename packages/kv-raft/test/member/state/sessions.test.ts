@@ -8,7 +8,7 @@ const requestId = (sequence: number, low = 1, session = 7): Parameters<Sessions[
 });
 
 describe('Sessions.admit', () => {
-  it('admits each command once, in whatever order its copies arrive', () => {
+  it('accepts each command only once, even if duplicates arrive out of order', () => {
     const sessions = new Sessions();
 
     const admitted = [3, 1, 3, 2, 1].map((sequence, i) =>
@@ -25,7 +25,7 @@ describe('Sessions.admit', () => {
     expect(sessions.admit(requestId(1, 1, 8), 2)).toBe(true);
   });
 
-  it('never admits a command below the low-water mark', () => {
+  it("rejects a command below the session's lowest pending sequence number", () => {
     const sessions = new Sessions();
     sessions.admit(requestId(9, 5), 1);
 
@@ -37,7 +37,7 @@ describe('Sessions.admit', () => {
 });
 
 describe('Sessions state', () => {
-  it('forgets sequence numbers below the low-water mark, for small and large advances', () => {
+  it('forgets sequence numbers that are below the lowest pending one', () => {
     const sessions = new Sessions();
     for (let i = 1; i <= 20; i += 1) sessions.admit(requestId(i), i);
 
@@ -49,7 +49,7 @@ describe('Sessions state', () => {
     expect(sessions.toData()).toEqual([[7, 22, 22, [22]]]);
   });
 
-  it('handles a huge jump of the low-water mark quickly', () => {
+  it('does not hang if the lowest pending sequence number jumps by 2^50', () => {
     const sessions = new Sessions();
     sessions.admit(requestId(1), 1);
 
@@ -58,7 +58,7 @@ describe('Sessions state', () => {
     expect(sessions.toData()).toEqual([[7, 2 ** 50, 2, [2 ** 50]]]);
   });
 
-  it('survives a snapshot, with the sessions in sorted order', () => {
+  it('can be serialized in a deterministic order and restored', () => {
     const original = new Sessions();
     original.admit(requestId(4, 2, 9), 1);
     for (const [i, sequence] of [3, 1, 2].entries())

@@ -50,7 +50,7 @@ const enableAuthCommand = {
 } as Command;
 
 describe('V2Machine commands', () => {
-  it('applies auth and cluster writes immediately, and calls onClusterData only for cluster writes', () => {
+  it('updates the cached auth settings and cluster version when their keys are written', () => {
     const fixture = new Fixture();
     const { machine } = fixture;
     fixture.apply(setCommand('key'));
@@ -89,7 +89,7 @@ describe('V2Machine commands', () => {
 });
 
 describe('V2Machine snapshots', () => {
-  it('restores the cluster version and auth, both at once and in steps', () => {
+  it('restores the cluster version and auth settings, synchronously or in steps', () => {
     const source = new Fixture();
     source.apply(enableAuthCommand);
     source.apply(clusterVersionCommand('3.5.0'));
@@ -114,18 +114,21 @@ describe('V2Machine expiry', () => {
     ['few keys, at once', 999, false],
     ['many keys, in steps', 1_000, true],
     ['more keys, in more steps', 2_500, true],
-  ])('removes the keys that are due at the leader’s time: %s', (_label, count, isLong) => {
-    const fixture = new Fixture();
-    fixture.fill(count, 5);
-    fixture.fill(1, 6, 'later');
+  ])(
+    'removes only the keys that have expired by the leader’s time (%s)',
+    (_label, count, isLong) => {
+      const fixture = new Fixture();
+      fixture.fill(count, 5);
+      fixture.fill(1, 6, 'later');
 
-    const resultBeforeExpiry = fixture.apply({ kind: 'expire', now: 4 });
-    const result = fixture.apply({ kind: 'expire', now: 5 });
-    if (result instanceof LongCommand) result.finish();
+      const resultBeforeExpiry = fixture.apply({ kind: 'expire', now: 4 });
+      const result = fixture.apply({ kind: 'expire', now: 5 });
+      if (result instanceof LongCommand) result.finish();
 
-    expect([resultBeforeExpiry, result instanceof LongCommand]).toEqual([undefined, isLong]);
-    expect(fixture.machine.store.expiringNodes).toBe(1);
-  });
+      expect([resultBeforeExpiry, result instanceof LongCommand]).toEqual([undefined, isLong]);
+      expect(fixture.machine.store.expiringNodes).toBe(1);
+    },
+  );
 });
 
 it('yields between the steps of a large expiry', () => {
@@ -142,7 +145,7 @@ describe('V2Machine cleanup after a large deletion', () => {
   it.each([
     ['a client request', deleteRequest('/1/d')],
     ['an expiry', { kind: 'expire', now: 5 } as const],
-  ])('defers one step at a time until it is done, after %s', (_label, request) => {
+  ])('runs one step per event-loop iteration if %s deleted the directory', (_label, request) => {
     const fixture = new Fixture();
     const { deferred, machine } = fixture;
     fixture.fill(3_500, 9);

@@ -50,7 +50,7 @@ describe('a second state machine', () => {
     expect(restored.store.hash()).toBe(applier.store.hash());
   });
 
-  it('keeps snapshots byte-identical to release 697853d while it is unused', () => {
+  it('does not change the snapshot format of release 697853d until it is used', () => {
     const v3 = new Counter();
     const applier = new Applier(noopListener, { v3 });
     applier.apply(memberEntry(1, 'a1'));
@@ -70,7 +70,7 @@ describe('a second state machine', () => {
     expect(v3.content.total).toBe(0);
   });
 
-  it('runs a long command in steps, and takes effect after the last one', () => {
+  it('shows the effect of a long-running command only after its last step', () => {
     const v3 = new Counter();
     const results: unknown[] = [];
     const onRequest = (_id: unknown, result: unknown): void => void results.push(result);
@@ -96,7 +96,7 @@ describe('a second state machine', () => {
     expect(observe()).toEqual([false, 2, 3, [1, 3]]);
   });
 
-  it('stops a member that lacks it, with an error that says what to do', () => {
+  it('makes a v2-only member fail on its data, with an error that explains the fix', () => {
     const applier = new Applier(noopListener, { v3: new Counter() });
     applier.apply(addEntry(1, 1));
     const v2Applier = new Applier(noopListener);
@@ -127,7 +127,7 @@ describe('a cluster with a second state machine', () => {
   const write = (member: TestMember, amount = 1): Promise<unknown> =>
     member.server.backend.writeV3(addCommand(amount));
 
-  it('responds on the requesting member, and applies a command only once after the leader dies', async () => {
+  it('applies each command only once if it is resent after the leader dies', async () => {
     const { cluster, counters } = startCounterCluster();
     const leader = await cluster.leader();
     await waitForPublishedNames(cluster, leader);
@@ -152,7 +152,7 @@ describe('a cluster with a second state machine', () => {
     expect(counters.get(followerA.id)?.content.total).toBe(6);
   });
 
-  it('keeps its leader during a long command, and responds in log order', async () => {
+  it('keeps its leader while a long-running command is applied', async () => {
     const { cluster, counters } = startCounterCluster();
     const leader = await cluster.leader();
     const { backend } = leader.server;
@@ -169,7 +169,7 @@ describe('a cluster with a second state machine', () => {
     expect(backend.raft.term).toBe(term);
   });
 
-  it('catches a member up with a snapshot, and restarts from a snapshot', async () => {
+  it('restores the v3 state from a snapshot, on a lagging follower and after a restart', async () => {
     const { cluster, counters } = startCounterCluster({ snapshotCount: 20, keptEntries: 5 });
     const leader = await cluster.leader();
     await waitForPublishedNames(cluster, leader);

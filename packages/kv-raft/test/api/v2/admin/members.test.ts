@@ -13,7 +13,7 @@ function send(method: string, path: string, body: string | Buffer): Promise<RawR
 }
 
 describe('the members API', () => {
-  it('lists members with exactly four fields, and reports the leader', async () => {
+  it('lists the members and the leader with exactly four fields each', async () => {
     const expectedMember = {
       id: member.memberId,
       name: 'one',
@@ -71,7 +71,7 @@ describe('the members API', () => {
     expect(await listMembers(member.url)).toHaveLength(1);
   });
 
-  it("rejects another member's peer URLs with 409", async () => {
+  it("rejects a new member with an existing member's peer URL with 409", async () => {
     const response = await send('POST', '/v2/members', '{"peerURLs":["http://127.0.0.1:2380"]}');
 
     expect([response.status, response.body]).toEqual([
@@ -80,7 +80,7 @@ describe('the members API', () => {
     ]);
   });
 
-  it('rejects the removal of the only member, with a reason', async () => {
+  it('rejects the removal of the only member and says why', async () => {
     const response = await exchange(member.url, {
       method: 'DELETE',
       path: `/v2/members/${member.memberId}`,

@@ -39,7 +39,7 @@ describe('/debug/pprof', () => {
     expect(profile.endTime - profile.startTime).toBeGreaterThanOrEqual(900_000);
   });
 
-  it('runs one profile at a time, and abandons one whose client disconnects', async () => {
+  it('rejects a second profile until the client of the first one disconnects', async () => {
     await using api = await startServer(profiling);
     const longProfile = request(`${api.url}/debug/pprof/profile?seconds=300`);
     longProfile.on('error', () => undefined);

@@ -39,7 +39,7 @@ describe('the status endpoints', () => {
     expect(await getJson('/v2/stats/leader')).toEqual({ leader: member.memberId, followers: {} });
   });
 
-  it("report the store's counters in etcd's order, and keep them up to date", async () => {
+  it("report the store's current counters in etcd's field order", async () => {
     const before = await getJson('/v2/stats/store');
     await exchange(member.url, { method: 'PUT', path: '/v2/keys/counted?value=1' });
     await exchange(member.url, { method: 'DELETE', path: '/v2/keys/never' });
@@ -169,7 +169,7 @@ describe('the peer port', () => {
     expect((await get(member.peerUrl, '/version')).status).toBe(200);
   });
 
-  it('serves no client API, and accepts only GET', async () => {
+  it('rejects client API requests and methods other than GET', async () => {
     const keys = await get(member.peerUrl, '/v2/keys');
     const post = await exchange(member.peerUrl, { method: 'POST', path: '/members' });
 

@@ -91,7 +91,7 @@ describe('AuthChanges', () => {
     expect(outcome).toMatchObject({ status: 404, message: 'auth: User bob does not exist.' });
   });
 
-  it('gives up after 16 conflicting writes', async () => {
+  it('gives up an update after 16 conflicting writes', async () => {
     const { changes, backend } = createFixture();
     backend.apply(setUser('bob', 'a'));
     let conflicts = 0;
@@ -119,7 +119,7 @@ describe('AuthChanges', () => {
     expect(backend.auth.enabled).toBe(true);
   });
 
-  it('keeps an existing, narrower guest role when enabling auth', async () => {
+  it("keeps an existing guest role's permissions when auth is enabled", async () => {
     const { changes, backend } = createFixture();
     await changes.createRole('guest', { read: ['/pub'], write: null });
     backend.apply(setUser('root'));
@@ -158,7 +158,7 @@ describe('AuthChanges', () => {
     expect(backend.writtenPaths).toEqual([]);
   });
 
-  it("returns the cluster's failure from every operation", async () => {
+  it('reports a missing leader as the result of every operation', async () => {
     const { changes, backend } = createFixture();
     const failure = 'E_RAFT_NO_LEADER' as const;
     backend.failure = failure;

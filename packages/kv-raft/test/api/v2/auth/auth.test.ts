@@ -148,7 +148,7 @@ describe('access without permission', () => {
     }
   });
 
-  it('cannot change the log level, which etcd leaves unprotected', async () => {
+  it('cannot change the log level (unlike in etcd)', async () => {
     const path = '/config/local/log';
     const level = { Level: 'DEBUG' };
 
@@ -173,7 +173,7 @@ describe('permitted requests with auth enabled', () => {
     },
   );
 
-  it('lets a user watch its keys and use names such as __proto__', async () => {
+  it('lets a user create, watch and delete permitted keys, even one named __proto__', async () => {
     const path = '/v2/keys/a/__proto__';
     const headers = { ...asBob, 'Content-Type': 'application/x-www-form-urlencoded' };
 
@@ -223,7 +223,7 @@ describe('users and roles', () => {
     );
   });
 
-  it('are rejected with 413 if the JSON body exceeds 1 MiB', async () => {
+  it('cannot be created from a JSON body over 1 MiB', async () => {
     const body = `{"user":"x","password":"y"}${' '.repeat(1024 * 1024)}`;
 
     const response = await exchange(member.url, {
@@ -236,7 +236,7 @@ describe('users and roles', () => {
     expect(response.status).toBe(413);
   });
 
-  it('are never logged with a password', async () => {
+  it('can be created without the password appearing in the log', async () => {
     await put(member.url, '/v2/auth/users/eve', { user: 'eve', password: 'hush!' }, asRoot);
 
     const logged = JSON.stringify(member.log.lines);

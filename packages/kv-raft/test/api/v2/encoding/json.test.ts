@@ -15,14 +15,14 @@ describe('Go-compatible JSON encoding', () => {
     );
   });
 
-  it('encodes every character the same in goString and goJson', () => {
+  it('encodes each character identically in goString and goJson', () => {
     const characters = Array.from({ length: 0xd800 }, (_, code) => String.fromCharCode(code));
     for (let code = 0xe000; code <= 0xffff; code += 1) characters.push(String.fromCharCode(code));
 
     expect(characters.filter((character) => goString(character) !== goJson(character))).toEqual([]);
   });
 
-  it('keeps a literal backslash before a b or an f', () => {
+  it('does not mistake a literal backslash before "b" or "f" for an escape', () => {
     expect(goString('C:\\bin\\files')).toBe('"C:\\\\bin\\\\files"');
   });
 

@@ -30,14 +30,17 @@ describe('parseMediaType', () => {
     expect(parseMediaType(header)).toEqual({ ok: false, message });
   });
 
-  it.each(['\\(', '\\a', '\\\\'])('quickly rejects an unterminated string of many %j', (escape) => {
-    const start = performance.now();
+  it.each(['\\(', '\\a', '\\\\'])(
+    'quickly rejects an unterminated quoted string that repeats the escape %j',
+    (escape) => {
+      const start = performance.now();
 
-    const result = parseMediaType(`a/b; a="${escape.repeat(100_000)}`);
+      const result = parseMediaType(`a/b; a="${escape.repeat(100_000)}`);
 
-    expect(result).toEqual({ ok: false, message: 'mime: invalid media parameter' });
-    expect(performance.now() - start).toBeLessThan(5_000);
-  });
+      expect(result).toEqual({ ok: false, message: 'mime: invalid media parameter' });
+      expect(performance.now() - start).toBeLessThan(5_000);
+    },
+  );
 
   it('quickly parses 100,000 parameters', () => {
     const header = `a/b${Array.from({ length: 100_000 }, (_, i) => `;p${i}=x`).join('')}`;

@@ -120,7 +120,7 @@ describe('the connection limit', () => {
     expect(client.socket.destroyed).toBe(false);
   });
 
-  it('evicts a client that got its response before its request was complete', async () => {
+  it('evicts an idle client whose request body finished after the response was sent', async () => {
     const { url } = await startListener({ most: 1 });
     const body = 'PUT / HTTP/1.1\r\nHost: a\r\nContent-Length: 2\r\n\r\n1';
     const client = await dial(url, body);
@@ -133,7 +133,7 @@ describe('the connection limit', () => {
     expect(next.body).toBe('here');
   });
 
-  it('tells apart TLS connections from the same remote port to different local ports', () => {
+  it('distinguishes TLS connections that differ only in their local port', () => {
     const connections = new ConnectionTracker({ most: 2, mostPerAddress: 0 });
     const sockets = [fakeSocket(1), fakeSocket(2), fakeSocket(3)];
     const secure = fakeSocket(1);

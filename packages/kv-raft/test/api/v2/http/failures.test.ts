@@ -114,7 +114,7 @@ describe('a rejected membership change', () => {
 });
 
 describe('a member without a leader', () => {
-  it('reports that on its status endpoints, and still serves reads', async () => {
+  it('reports the missing leader on its status endpoints, but still serves reads', async () => {
     await using server = await serveBackend({});
 
     const responses = await Promise.all(

@@ -185,7 +185,7 @@ describe('a connection', () => {
     expect(fixture.timeoutsMs).toEqual([0]);
   });
 
-  it('passes a partial request to Node intact, after serving the requests before it', async () => {
+  it('falls back to Node on a partially received request, without losing bytes', async () => {
     const fixture = await startServer();
     const client = new Client(fixture.port);
 
@@ -197,7 +197,7 @@ describe('a connection', () => {
     expect(fixture.nodeRequests).toEqual(['PUT /v2/keys/a', 'GET /v2/keys/a?quorum=true']);
   });
 
-  it('gets one write of responses for requests that arrive in one chunk', async () => {
+  it('gets all responses in one write if its requests arrive in one chunk', async () => {
     const fixture = await startServer();
     const client = new Client(fixture.port);
     const chunks: string[] = [];
@@ -214,7 +214,7 @@ describe('a connection', () => {
     ]);
   });
 
-  it('gets responses in request order across both paths', async () => {
+  it('gets responses in request order when it switches from the fast path to Node', async () => {
     const responders: (() => void)[] = [];
     const fixture = await startServer({
       answer: () =>
@@ -321,7 +321,7 @@ describe('a request pipelined after a pending one', () => {
       .toEqual([2, 1]);
   });
 
-  it('keeps its order among thousands that arrive at once', async () => {
+  it('is handled in order, even among thousands that arrive at once', async () => {
     const { responders, respond } = manualResponses();
     const handledUrls: string[] = [];
     const fixture = await startServer({
@@ -404,7 +404,7 @@ describe('a watch', () => {
     fetch(`${url}/v2/keys/a`, { method: 'PUT', body: new URLSearchParams({ value }) });
 
   it.each(['wait=true', 'wait=true&stream=true'])(
-    'gets the same bytes on both paths: %s',
+    "gets the same bytes from the fast path and from Node's server: %s",
     async (query) => {
       await using member = await startSingleMember();
       const port = Number(new URL(member.url).port);
@@ -426,7 +426,7 @@ describe('a watch', () => {
     },
   );
 
-  it('may idle indefinitely, unless a request is pipelined after it', async () => {
+  it('is exempt from the idle timeout, unless a request is pipelined after it', async () => {
     const respond: FastPathHandler['answer'] = (_request, createReader) => {
       createReader().begin([]);
       return 'pieces';
@@ -447,7 +447,7 @@ describe('a watch', () => {
     expect(idleWatcher.socket.closed).toBe(false);
   });
 
-  it("leaves the next request to Node's server after a draining member ends it", async () => {
+  it('keeps its connection open when it is ended during shutdown, so that Node handles the next request', async () => {
     const readers: WatchReader[] = [];
     const respond: FastPathHandler['answer'] = (_request, createReader) => {
       if (readers.length > 0) return undefined;
@@ -468,7 +468,7 @@ describe('a watch', () => {
     expect(await client.waitForResponses(1)).toEqual(['slow']);
   });
 
-  it('holds back later requests until its lagging client has read everything', async () => {
+  it('delays the next request until the client has read all events', async () => {
     const readers: WatchReader[] = [];
     const { responders, respond: respondLater } = manualResponses();
     const respond: FastPathHandler['answer'] = (request, createReader) => {
@@ -521,7 +521,7 @@ it('recognizes a watch whose parameter name is percent-encoded', async () => {
 });
 
 it(
-  `sends the same bytes on both paths (FUZZ_REQUESTS=${requestCount} FUZZ_SEED=${seed})`,
+  `sends the same bytes from the fast path and Node's server (FUZZ_REQUESTS=${requestCount} FUZZ_SEED=${seed})`,
   {
     timeout: 60_000 + requestCount * 60,
   },

@@ -102,7 +102,7 @@ describe('a request over a limit', () => {
     expect((await get(limited.url, `${path}&waitIndex=1`)).status).toBe(200);
   });
 
-  it('gets a plain JSON message outside /v2/keys', async () => {
+  it('gets a simple {"message"} error body on paths outside /v2/keys', async () => {
     const response = await get(limited.url, `/version?x=${'x'.repeat(2_048)}`);
 
     expect([response.status, response.body]).toEqual([
@@ -122,7 +122,7 @@ describe('a key with thousands of segments', () => {
     expect(body.match(/"key":/g)).toHaveLength(3_001);
   });
 
-  it('has its huge listing streamed, and the member keeps serving', async () => {
+  it('is streamed when listed recursively, without blocking the member', async () => {
     await exchange(unlimited.url, put(`/deeper${'/a'.repeat(30_000)}`));
 
     const hugeListing = await open(unlimited.url, {

@@ -72,7 +72,7 @@ describe('a malformed request', () => {
       'an encoding that only resembles chunked',
       `${putHead}Transfer-Encoding: xchunked\r\n\r\n0\r\n\r\n`,
     ],
-  ])('gets 400, closes the connection and has no effect: %s', async (_label, bytes) => {
+  ])('is rejected with 400 without being executed: %s', async (_label, bytes) => {
     const response = await sendRaw(`${bytes}GET /version HTTP/1.1\r\nHost: a\r\n\r\n`);
 
     expect(response).toMatch(/^HTTP\/1\.1 400 /);
@@ -80,14 +80,14 @@ describe('a malformed request', () => {
     expect((await get(member.url, '/v2/keys/smuggled')).status).toBe(404);
   });
 
-  it('closes the connection if it is a CONNECT', async () => {
+  it('has its connection closed without a response if its method is CONNECT', async () => {
     const response = await sendRaw('CONNECT a:1 HTTP/1.1\r\nHost: a\r\n\r\n');
 
     expect(response).toBe('');
     expect((await get(member.url, '/version')).status).toBe(200);
   });
 
-  it('gets 431 if its head exceeds 1 MiB', async () => {
+  it('gets 431 if its headers exceed 1 MiB', async () => {
     const response = await sendRaw(
       `GET /v2/keys HTTP/1.1\r\nHost: a\r\nX: ${'x'.repeat(1_100_000)}\r\n\r\n`,
     );
@@ -143,7 +143,7 @@ describe('the HTTP server', () => {
     expect(text.match(/^HTTP\/1.1 20./gm)).toEqual(['HTTP/1.1 201', 'HTTP/1.1 200']);
   });
 
-  it('writes nothing and logs no error if a client disconnects mid-request', async () => {
+  it('discards a PUT whose client disconnects mid-body, without logging an error', async () => {
     const socket = connect(Number(new URL(member.url).port), '127.0.0.1');
     await once(socket, 'connect');
     socket.write(
@@ -192,7 +192,7 @@ describe('CORS', () => {
 });
 
 describe('requests pipelined after a pending one', () => {
-  it('wait for it, and more than 1,000 close the connection', async () => {
+  it('wait their turn, up to a limit of 1,000 per connection', async () => {
     const watch = 'GET /v2/keys/quiet?wait=true HTTP/1.1\r\nHost: a\r\n\r\n';
     const next = 'GET /version HTTP/1.1\r\nHost: a\r\n\r\n';
 

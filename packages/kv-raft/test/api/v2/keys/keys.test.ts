@@ -6,7 +6,7 @@ import { sharedMember } from '../../../support/member.js';
 const member = sharedMember();
 
 describe('values', () => {
-  it('of more than a megabyte are stored exactly', async () => {
+  it('larger than a megabyte are stored without corruption', async () => {
     const value = 'é'.repeat(1_000_000);
 
     const put = await sendForm(member.url, 'PUT', '/v2/keys/big', `value=${value}`);
@@ -16,7 +16,7 @@ describe('values', () => {
     expect(parseV2Response(read).node?.value === value).toBe(true);
   });
 
-  it('may fill a 10 MiB form, but not one byte more', async () => {
+  it('are accepted up to the form size limit of 10 MiB, and rejected above it', async () => {
     const largestValue = 'x'.repeat(10 * 1024 * 1024 - 'value='.length);
 
     const accepted = await sendForm(member.url, 'PUT', '/v2/keys/limit', `value=${largestValue}`);
@@ -66,7 +66,7 @@ describe('response headers', () => {
     expect(Number(second.headers['x-raft-term'])).toBeGreaterThanOrEqual(2);
   });
 
-  it('of an error report the index from its body, and no Raft state', async () => {
+  it('of an error include X-Etcd-Index but no Raft index or term', async () => {
     const response = await get(member.url, '/v2/keys/missing');
 
     expect(response.headers['x-etcd-index']).toBe(String(parseV2Response(response).index));
@@ -94,7 +94,7 @@ describe('in-order keys', () => {
 });
 
 describe('a TTL', () => {
-  it('is reported in seconds, and removes the key when it expires', async () => {
+  it('removes the key when it expires', async () => {
     const put = await sendForm(member.url, 'PUT', '/v2/keys/short?ttl=1', 'value=1');
     const notFound = await poll(
       async () => {
@@ -113,7 +113,7 @@ describe('a TTL', () => {
     );
   });
 
-  it('is rejected if it overflows 64-bit nanoseconds, and accepted just below that', async () => {
+  it('is rejected only if it overflows 64-bit nanoseconds', async () => {
     const longest = '/v2/keys/longest?ttl=9223372036';
     const overflowing = '/v2/keys/overflow?ttl=9223372037';
 

@@ -145,7 +145,7 @@ describe('a large response', () => {
     ]);
   });
 
-  it('is rejected at the limit of 64, unless another client has stalled for ten seconds', async () => {
+  it('is rejected when 64 are open, unless a stalled one can be evicted', async () => {
     const fixture = new Fixture();
     const [first] = Array.from({ length: 64 }, () => fixture.start());
 
@@ -168,7 +168,7 @@ describe('a large response', () => {
 
 describe('a large listing', () => {
   it.each(['', 'sorted=true&'])(
-    'arrives complete and chunked on both request paths (%s)',
+    "arrives complete from both the fast path and Node's server (%s)",
     async (query) => {
       await using server = await serveBackend({ store: createStore(500) });
       const path = `/v2/keys?${query}recursive=true`;

@@ -81,7 +81,7 @@ describe('a suspicious request', () => {
     expect(parseV2Response(response).cause).toBe('unknown parameter "x"');
   });
 
-  it('is handled as in etcd by default, and logged once a minute without its values', async () => {
+  it('is executed by default, and logged once a minute without its values', async () => {
     for (const [, request] of [...suspiciousCases, ...suspiciousCases]) {
       expect([200, 201]).toContain((await exchange(lenient.url, request)).status);
     }
@@ -96,7 +96,7 @@ describe('a suspicious request', () => {
     );
   });
 
-  it('has only its first parameter names checked, because a form may have millions', () => {
+  it('has only a limited number of its parameter names checked', () => {
     const log = new RecordingLog();
     const suspiciousRequests = new SuspiciousRequests({
       strict: false,
@@ -113,7 +113,7 @@ describe('a suspicious request', () => {
     expect(namesRead).toBeLessThan(100);
   });
 
-  it('is not reported for an empty body, with a JSON type or a form type with a charset', async () => {
+  it('is not reported if the body is empty, whatever its content type', async () => {
     const types = ['application/json', `${formType}; charset=utf-8`];
 
     const responses = await Promise.all(types.map((type) => exchange(strict.url, put(type, ''))));

@@ -101,7 +101,7 @@ describe('a watch', () => {
   });
 
   it.each(['', '&stream=true'])(
-    'ends with an empty body when a snapshot skipped events%s',
+    'ends with an empty body if a restored snapshot skips its events%s',
     async (stream) => {
       const store = createStore(3);
       await using server = await serveBackend({ store });

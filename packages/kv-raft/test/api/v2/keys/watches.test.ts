@@ -39,7 +39,7 @@ async function readEvents(response: IncomingMessage, count: number): Promise<V2R
 }
 
 describe('a watch', () => {
-  it('sends its response head at once, and the event when it occurs', async () => {
+  it('sends its response headers immediately, and the event when it occurs', async () => {
     const response = await watch('/live?wait=true');
     const indexBefore = response.headers['x-etcd-index'];
     const put = await sendForm(member.url, 'PUT', '/v2/keys/live', 'value=1');
@@ -99,7 +99,7 @@ describe('a watch', () => {
     expect(event.prevNode?.value).toBe('1');
   });
 
-  it('fails with error 401 if its index has left the history', async () => {
+  it('fails with error 401 if its index has been cleared from the history', async () => {
     const put = await sendForm(member.url, 'PUT', '/v2/keys/old', 'value=0');
     const index = parseV2Response(put).node!.modifiedIndex!;
     for (let i = 0; i < 1_050; i += 50) {
@@ -117,7 +117,7 @@ describe('a watch', () => {
     expect(cause).toBe(`the requested history has been cleared [${currentIndex! - 999}/${index}]`);
   });
 
-  it('reaches further back with -watch-history', async () => {
+  it('can replay more than 1,000 events back with a larger -watch-history', async () => {
     await using longHistoryMember = await startSingleMember(['-watch-history=3000']);
     const put = await sendForm(longHistoryMember.url, 'PUT', '/v2/keys/quiet', 'value=0');
     const index = parseV2Response(put).node!.modifiedIndex!;
@@ -185,7 +185,7 @@ describe('a watch', () => {
 });
 
 describe('open watches', () => {
-  it('end with an empty body on shutdown with quick failover, so that clients reconnect', async () => {
+  it('end with an empty body when a member with --failover=quick stops', async () => {
     const stoppingMember = await startSingleMember(['--failover=quick']);
     const response = await open(stoppingMember.url, {
       method: 'GET',

@@ -9,7 +9,7 @@ import { Tokens } from '../../../../src/api/v3/machine/tokens.js';
 import { anonymousCaller } from '../../../support/anonymous-caller.js';
 import { idleBackend } from '../../../support/fake-backend.js';
 
-it('delays calls and streams only for tokens that are ahead of the applied index', async () => {
+it('delays a call until its auth token has been replicated to this member', async () => {
   const auth = new AuthStore();
   auth.addUser({ name: 'root', password: '', noPassword: true });
   auth.grantRole('root', 'root');

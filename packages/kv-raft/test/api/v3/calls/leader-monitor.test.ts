@@ -60,8 +60,8 @@ function createFixture(failover: Failover) {
 
 const noLeader = { code: 14, message: 'etcdserver: no leader' };
 
-describe("with etcd's failover", () => {
-  it('rejects only the calls that require a leader, as soon as there is none', () => {
+describe('a member with --failover=etcd', () => {
+  it('rejects calls that require a leader as soon as it has none, but serves other calls', () => {
     const { call, open, loseLeader } = createFixture('etcd');
 
     expect(call(leaderRequiringCaller)).toEqual({ count: 1 });
@@ -88,7 +88,7 @@ describe("with etcd's failover", () => {
     expect(closed).toEqual(['watch']);
   });
 
-  it('does not fail a stream if a leader returns in time, or if the stream has already ended', async () => {
+  it('keeps a stream open through outages shorter than three election timeouts', async () => {
     const { clock, errors, regainLeader, loseLeader, open } = createFixture('etcd');
     open(leaderRequiringCaller);
     open(leaderRequiringCaller).onClose?.();
@@ -108,7 +108,7 @@ describe("with etcd's failover", () => {
   });
 });
 
-it('with quick failover, rejects calls only after a long outage, and leaves streams open', async () => {
+it('rejects calls that require a leader only after a long outage with --failover=quick', async () => {
   const { call, clock, errors, loseLeader, open } = createFixture('quick');
   open(leaderRequiringCaller);
 

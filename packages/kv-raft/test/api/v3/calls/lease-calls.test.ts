@@ -5,7 +5,7 @@ import { anonymousCaller } from '../../../support/anonymous-caller.js';
 
 type KeepAliveArgs = Parameters<typeof keepAliveCall>;
 
-it('reports a revision from before the renewal, at which the lease still existed', async () => {
+it('reports the revision from before the renewal, when the lease still existed', async () => {
   const store = { revision: 7 };
   const member: unknown = {
     machine: { store, access: { refusalOfLease: () => undefined } },

@@ -94,7 +94,7 @@ describe('a watch stream', () => {
     expect(watches.stats.streams).toBe(0);
   });
 
-  it("stays open on a single member, with a leader, or with etcd's failover", async () => {
+  it('stays open if the member has a leader, is the only member, or uses --failover=etcd', async () => {
     const singleMember = createFixture(1, undefined);
     const withLeader = createFixture(3, 'b2');
     const withEtcdFailover = createFixture(3, undefined, 'etcd');
@@ -129,7 +129,7 @@ describe('a watch stream', () => {
     expect(client.responses).toMatchObject([{ watchId: 2, header: { revision: 2 } }]);
   });
 
-  it('sends no progress for a future start revision until the store reaches it', async () => {
+  it("sends no progress notification until the store reaches the watch's start revision", async () => {
     const { clock, machine, client, watch, requestProgress } = createFixture(1, 'a1');
     const putDefaults = {
       lease: 0n,

@@ -107,7 +107,7 @@ it('rejects unsigned, malformed and algorithm-confusion tokens', () => {
   }
 });
 
-it('catches up with the log if a token has a newer auth revision', async () => {
+it("waits for the member to catch up if a token's auth revision is newer than its own", async () => {
   const webTokens = createTokens(`sign-method=HS256,${hmacKeyOption}`);
   const auth = new AuthStore();
   auth.addUser({ name: 'root', password: '', noPassword: true });
@@ -160,7 +160,7 @@ it('issues no token if the password changes during verification', async () => {
   await expect(login).rejects.toThrow('authentication failed');
 });
 
-it('keeps renewing leases on a stream after auth changes, using current permissions', async () => {
+it("checks each renewal on a keep-alive stream against the user's current permissions", async () => {
   const jwt = `--auth-token=jwt,sign-method=HS256,${hmacKeyOption}`;
   await using member = await startSingleMember(['--enable-v2', '--bcrypt-cost=4', jwt], etcd);
   using client = new V3Client(member.url);
@@ -258,7 +258,7 @@ it('reports unusable keys with the code E_AUTH_TOKEN_KEY', () => {
 
 describe.runIf(hasEtcd)('a real etcd with the same keys', () => {
   it.each(['RS256', 'PS512', 'ES256', 'ES512', 'HS384'])(
-    "accepts Corral's %s tokens, and Corral accepts etcd's",
+    "accepts Corral's %s tokens, and issues tokens that Corral accepts",
     async (method) => {
       const args = ['--auth-token', `jwt,sign-method=${method},${keyOptions(method)}`];
       await using realEtcd = await startEtcd(args);

@@ -50,7 +50,7 @@ it('leaves no lock behind if the client cancels before its key is written', asyn
   expect(store.leases()[0]?.keys.size).toBe(0);
 });
 
-it('keeps the lock if its holder requests it again and cancels', async () => {
+it('keeps the lock held when its holder cancels a second request for it', async () => {
   const { store, requestLock } = await startLockService();
   await requestLock(0n, { ...anonymousCaller });
   const [lease] = store.leases();

@@ -3,7 +3,7 @@ import { ManualClock } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { LeaseTimes } from '../../../../src/api/v3/machine/lease-times.js';
 
-it('extends the leases that a new leader inherited, but not those that it granted', async () => {
+it('extends leases that were granted before a leader change, but not those granted after it', async () => {
   const clock = new ManualClock();
   const times = new LeaseTimes(clock);
   times.granted(1n, 10);

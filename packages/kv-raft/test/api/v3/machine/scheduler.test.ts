@@ -35,7 +35,7 @@ it('returns the result of short work synchronously', () => {
   expect(deferredCount()).toBe(0);
 });
 
-it('starts only the first of several long tasks in the current iteration', () => {
+it('starts only one long task per event-loop iteration', () => {
   const { scheduler, steps, work } = createFixture();
 
   for (const name of ['a', 'b', 'c']) void scheduler.run(work(name, 3));
@@ -59,7 +59,7 @@ it('runs one step per iteration, however many tasks wait', async () => {
   expect(steps.filter((step) => /\d/.test(step))).toEqual(['a1', 'a2', 'b1', 'b2']);
 });
 
-it('abandons the work of a client that cancels, and still calls its earlier listener', async () => {
+it("abandons a task when its client cancels, and still calls the client's own onCancel", async () => {
   const { scheduler, runIteration, steps, work, deferredCount } = createFixture();
   const client = { onCancel: () => void steps.push('canceled') };
   const result = Promise.resolve(scheduler.run(work('a', 100), client));
@@ -74,7 +74,7 @@ it('abandons the work of a client that cancels, and still calls its earlier list
   expect(deferredCount()).toBe(0);
 });
 
-it('does not start waiting work if its client cancels meanwhile', async () => {
+it('does not start a delayed task if its client cancels during the wait', async () => {
   const { scheduler, steps, work } = createFixture();
   const client = { onCancel: () => void steps.push('canceled') };
   const start = () => scheduler.run(work('a', 1), client);

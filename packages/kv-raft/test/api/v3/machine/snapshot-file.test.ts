@@ -38,7 +38,7 @@ async function exportDatabase(machine: V3Machine): Promise<Buffer> {
   return Buffer.concat([...(await buildDatabaseFile(machine, progress, pause)).chunks()]);
 }
 
-it('contains the state from when it started, regardless of later writes and compactions', async () => {
+it('exports the state at the start of the snapshot, despite later writes and compactions', async () => {
   let interruptions = 0;
   const busyMachine = createMachine((machine) => {
     interruptions += 1;

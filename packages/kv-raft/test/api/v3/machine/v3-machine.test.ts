@@ -45,7 +45,7 @@ class TestLog {
 }
 
 describe('V3Machine', () => {
-  it('restores all its state from a snapshot, and is cleared by an empty one', () => {
+  it('restores users, keys, leases and alarms from a snapshot', () => {
     const log = new TestLog();
     log.run(commandType.userAdd, rpcs.userAdd.request.encode({ name: 'ann' }));
     log.run(commandType.leaseGrant, rpcs.leaseGrant.request.encode({ id: 7n, ttl: 9 }));
@@ -104,7 +104,7 @@ describe('V3Machine', () => {
     expect(follower.state()).toEqual(leader.state());
   });
 
-  it('counts compacted space until it is defragmented', async () => {
+  it('includes compacted revisions in its size until it is defragmented', async () => {
     const { machine, run } = new TestLog();
     for (const value of ['1', '2', '3']) {
       run(commandType.put, putRequest.encode({ key: 'a', value: value.repeat(10_000) }));
@@ -120,7 +120,7 @@ describe('V3Machine', () => {
     expect(machine.heldBytes).toBe(machine.store.bytes);
   });
 
-  it("does not expire a lease that was renewed after the leader's check, even after a snapshot", () => {
+  it('ignores the expiry of a lease that was renewed after the leader proposed it', () => {
     const grant = rpcs.leaseGrant.request.encode({ id: 7n, ttl: 9 });
     const log = new TestLog();
     log.run(commandType.leaseGrant, grant);
@@ -151,7 +151,7 @@ describe('V3Machine', () => {
     expect(log.machine.store.isCompacting).toBe(false);
   });
 
-  it('resumes a compaction that was held back by a long command', () => {
+  it('resumes compaction once a long-running command has finished', () => {
     const deferred: (() => void)[] = [];
     const { machine, run } = new TestLog((callback) => deferred.push(callback));
     const runDeferred = (): void => {
@@ -172,7 +172,7 @@ describe('V3Machine', () => {
     expect(machine.store.isCompacting).toBe(false);
   });
 
-  it('survives arbitrary bytes, and accepts no malformed command', () => {
+  it('rejects malformed commands, and does not crash when applying arbitrary bytes', () => {
     const commands = fc.tuple(fc.integer({ min: 1, max: 22 }), fc.uint8Array({ maxLength: 40 }));
     const log = new TestLog();
     const malformed = Buffer.from([0x0a, 0x7f]);
@@ -219,7 +219,7 @@ describe('V3Machine', () => {
     expect(applyAlarm(alarmAction.deactivate, corrupt.alarm)).toEqual({ ok: true, response: [] });
   });
 
-  it('adds no snapshot section until it is used, so that older members can read the snapshot', () => {
+  it('is omitted from snapshots until it is used, so that older members can read them', () => {
     const applier = new Applier(noopListener, { v3: new TestLog().machine });
 
     const first = applier.beginSnapshot().next(1024);

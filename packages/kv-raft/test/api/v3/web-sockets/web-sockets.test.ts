@@ -34,7 +34,7 @@ describe('a WebSocket', () => {
     await expect(WebSocketClient.open(member.url, '/v3/watch', headers)).rejects.toThrow(message);
   });
 
-  it('is offered only on gateway paths, and other upgrades are ignored', async () => {
+  it('is the only upgrade that is accepted, and only on gateway paths', async () => {
     const headers = { Connection: 'Upgrade, HTTP2-Settings', Upgrade: 'h2c' };
     const body = '{"key":"YQ=="}';
     const post = { method: 'POST', path: '/v3/kv/range', headers, body };
@@ -55,7 +55,7 @@ describe('a WebSocket', () => {
     expect((await get.receive()).includes(value)).toBe(true);
   });
 
-  it('starts a server stream after its single request', async () => {
+  it('starts a server-streaming call as soon as its one request arrives', async () => {
     using client = await WebSocketClient.open(member.url, '/v3/maintenance/snapshot');
     client.send('{}');
 
