@@ -24,7 +24,7 @@ export type {
   Verdict,
   Violation,
 } from './checkers/check.js';
-export type { Committed } from './checkers/compile.js';
+export type { CommitLookup } from './checkers/compile.js';
 export { acknowledgedChanges, lostWrites, writeGaps } from './history/writes.js';
 export type { WriteGap } from './history/writes.js';
 export { checkWatch } from './checkers/watch.js';
@@ -59,3 +59,7 @@ export type {
   /** @deprecated Use `HistoryMetadata`. */
   HistoryMetadata as Meta,
 } from './formats/ndjson.js';
+export type {
+  /** @deprecated Use `CommitLookup`. */
+  CommitLookup as Committed,
+} from './checkers/compile.js';

@@ -47,12 +47,12 @@ describe('user-data size limit', () => {
     const machine = fakeMachine('/nonexistent');
 
     const { code, stderr } = await runProgram(
-      ['-validate', `${flag}=${service.root}`],
+      ['-validate', `${flag}=${service.baseUrl}`],
       {},
       machine,
     );
 
-    expect(stderr).toContain(`${service.root}${path}: larger than the limit of 1 MiB`);
+    expect(stderr).toContain(`${service.baseUrl}${path}: larger than the limit of 1 MiB`);
     expect(stderr).not.toContain('Attempt #2');
     expect(code).toBe(1);
   });

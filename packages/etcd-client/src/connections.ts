@@ -110,7 +110,7 @@ export class Connections implements Exchange {
   readonly #httpsAgent: TlsAgent;
   readonly #tlsOptions: SecureContextOptions;
   readonly #secureContext: (() => SecureContext) | undefined;
-  readonly #takesAnyCertificate: boolean | undefined;
+  readonly #skipsCertificateCheck: boolean | undefined;
   readonly #dialMap: DialMap;
   readonly #dialTimeoutMs: number;
   readonly #authorization: string | undefined;
@@ -132,7 +132,7 @@ export class Connections implements Exchange {
       ...(ciphers === undefined ? {} : { ciphers }),
     };
     this.#secureContext = options.secureContext;
-    this.#takesAnyCertificate = options.takesAnyCertificate;
+    this.#skipsCertificateCheck = options.takesAnyCertificate;
     this.#httpsAgent = new TlsAgent({ keepAlive: true, ...this.#tlsOptions });
     this.#onRequest = options.onRequest;
     this.#onConnect = options.onConnect;
@@ -185,19 +185,19 @@ export class Connections implements Exchange {
         fail('aborted', signal.reason);
         return;
       }
-      let client: ClientRequest;
+      let clientRequest: ClientRequest;
       try {
-        client = this.#request(endpoint, request, connection);
+        clientRequest = this.#request(endpoint, request, connection);
       } catch (error) {
         const reason = error instanceof Error ? error.message : String(error);
         fail('unusable', new Error(`cannot send a request to ${endpoint}: ${reason}`));
         return;
       }
-      let sent = false;
+      let isSent = false;
       let abortReason: Error | undefined;
       const abort = (reason: unknown): void => {
         abortReason = asError(reason);
-        client.destroy(abortReason);
+        clientRequest.destroy(abortReason);
       };
       const onAbort = (): void => abort(signal?.reason);
       const timer = startTimeout(timeoutMs, () =>
@@ -213,11 +213,11 @@ export class Connections implements Exchange {
       // No request bytes are sent until the connection is established, which includes the TLS
       // handshake.
       const onConnected = (): void => {
-        sent = true;
+        isSent = true;
         dialTimer?.cancel();
       };
-      client.on('socket', (socket) => {
-        if (client.reusedSocket) {
+      clientRequest.on('socket', (socket) => {
+        if (clientRequest.reusedSocket) {
           onConnected();
           return;
         }
@@ -226,15 +226,15 @@ export class Connections implements Exchange {
           this.#onConnect?.(endpoint);
         });
       });
-      client.on('response', (response) => {
+      clientRequest.on('response', (response) => {
         resolve({ ok: true, response, done, endedBy: () => abortReason });
       });
-      client.on('error', (error) => {
+      clientRequest.on('error', (error) => {
         done();
-        if (sent) fail('unknown', error, client.reusedSocket && abortReason === undefined);
+        if (isSent) fail('unknown', error, clientRequest.reusedSocket && abortReason === undefined);
         else fail(signal?.aborted === true ? 'aborted' : 'not-sent', error);
       });
-      client.end(request.body);
+      clientRequest.end(request.body);
     });
   }
 
@@ -262,22 +262,22 @@ export class Connections implements Exchange {
       headers['Content-Type'] = request.contentType ?? 'application/x-www-form-urlencoded';
       headers['Content-Length'] = Buffer.byteLength(request.body);
     }
-    const secure = url.protocol === 'https:';
+    const isHttps = url.protocol === 'https:';
     const hostname = unbracketHost(url.hostname);
-    const pooledAgent = secure ? this.#httpsAgent : this.#httpAgent;
+    const pooledAgent = isHttps ? this.#httpsAgent : this.#httpAgent;
     const options: RequestOptions = {
       host: this.#dialMap(hostname),
-      port: url.port === '' ? (secure ? 443 : 80) : Number(url.port),
+      port: url.port === '' ? (isHttps ? 443 : 80) : Number(url.port),
       method: request.method,
       path: request.path,
       headers,
       agent: connection === 'pooled' ? pooledAgent : false,
     };
-    if (!secure) return httpRequest(options);
+    if (!isHttps) return httpRequest(options);
     const secureContext = this.#secureContext?.();
-    const trust = secureContext === undefined ? this.#tlsOptions : { secureContext };
-    const identity = serverIdentityOptions(hostname, this.#takesAnyCertificate);
-    return httpsRequest({ ...options, ...trust, ...identity });
+    const tlsOptions = secureContext === undefined ? this.#tlsOptions : { secureContext };
+    const identity = serverIdentityOptions(hostname, this.#skipsCertificateCheck);
+    return httpsRequest({ ...options, ...tlsOptions, ...identity });
   }
 }
 

@@ -74,7 +74,7 @@ type EndpointFailure = {
  * The initial and maximum delay between two passes over the endpoints. The delay grows, because a
  * leader election is quick but a cluster that is starting takes longer.
  */
-const [pauseFirstMs, pauseMaxMs] = [20, 500];
+const [initialBackoffMs, backoffMaxMs] = [20, 500];
 
 /** A response and the endpoint that sent it. */
 export type EndpointResponse = HttpResponse & { readonly endpoint: string };
@@ -121,13 +121,13 @@ export class EtcdSender {
   ): Promise<EndpointResponse> {
     const deadline = this.clock.now() + (options.timeoutMs ?? this.timeoutMs);
     const failures = new Map<string, EndpointFailure>();
-    const retryBackoff = backoff({ firstMs: pauseFirstMs, maxMs: pauseMaxMs });
+    const retryBackoff = backoff({ firstMs: initialBackoffMs, maxMs: backoffMaxMs });
     for (let round = 1; ; round += 1) {
       const roundStartedAt = this.clock.now();
       const response = await this.#tryEachEndpoint(request, { ...options, deadline, failures });
       if (response !== undefined) return response;
-      const pauseMs = retryBackoff.next();
-      const remainingMs = deadline - this.clock.now() - pauseMs;
+      const delayMs = retryBackoff.next();
+      const remainingMs = deadline - this.clock.now() - delayMs;
       // Retry a write only if there is time for a full round. Otherwise the deadline could
       // interrupt it and leave its outcome unknown, which is worse for the caller than a definite
       // rejection.
@@ -136,7 +136,7 @@ export class EtcdSender {
         ({ kind }) => kind === 'unusable' || kind === 'unsupported',
       );
       if (isRetryFutile || round >= this.#rounds || remainingMs <= neededMs) break;
-      await this.clock.sleep(pauseMs, { signal: request.signal }).catch(() => undefined);
+      await this.clock.sleep(delayMs, { signal: request.signal }).catch(() => undefined);
       request.signal?.throwIfAborted();
     }
     const lastRejection = [...failures.values()].findLast(({ response }) => response !== undefined);
@@ -191,7 +191,7 @@ export class EtcdSender {
         }
         const isUnsupported = this.#rules.isUnsupportedByMember(response);
         const isAccepted = idempotent
-          ? isFinal(response.status)
+          ? isDefinitiveStatus(response.status)
           : !this.#rules.isSafeToRetry(response);
         if (isAccepted && !isUnsupported) {
           if (response.status < 500) this.endpoints.answered(endpoint);
@@ -225,7 +225,7 @@ export class EtcdSender {
  * Whether the status is definitive, so that trying another endpoint is pointless. This includes
  * 501, which means that the store does not implement the call.
  */
-function isFinal(status: number): boolean {
+function isDefinitiveStatus(status: number): boolean {
   return status < 500 || status === 501;
 }
 

@@ -4,7 +4,7 @@ import { describeMissingV2 } from '../src/api-rules.js';
 import { createClient } from './support/clients.js';
 import { fakeMember, sendJson, setResponse } from './support/fakes.js';
 import type { FakeMember } from './support/fakes.js';
-import { runOurs } from './support/etcdctl.js';
+import { runCorralV2 } from './support/etcdctl.js';
 
 const fakeEtcdWithoutV2 = (): Promise<FakeMember> =>
   fakeMember((response, { path }) => {
@@ -25,7 +25,7 @@ describe('an etcd without the v2 API', () => {
   ])('makes etcdctl %s fail with advice to enable v2', async (...args) => {
     const { url } = await fakeEtcdWithoutV2();
 
-    const result = await runOurs(args, { endpoints: url });
+    const result = await runCorralV2(args, { endpoints: url });
 
     expect(result.code).not.toBe(0);
     expect(result.stderr).toContain(reason);

@@ -6,13 +6,13 @@ import { fakeMember, sendJson, setResponse } from './support/fakes.js';
 import type { FakeMember } from './support/fakes.js';
 
 /** Starts a fake member that responds to every request with `status` and `body`. */
-function memberResponding(status: number, body: unknown): Promise<FakeMember> {
+function startMemberWithResponse(status: number, body: unknown): Promise<FakeMember> {
   return fakeMember((response) => sendJson(response, status, body));
 }
 
 describe('AuthApi', () => {
   it('sends the requests that etcd expects', async () => {
-    const member = await memberResponding(200, {});
+    const member = await startMemberWithResponse(200, {});
     const { auth } = createClient([member.url]);
     const permissions = { read: ['/a*'], write: [] };
 
@@ -46,11 +46,11 @@ describe('AuthApi', () => {
 
   it('parses users whose roles are objects, names or missing', async () => {
     const fullRole = { role: 'r', permissions: { kv: { read: ['/a'], write: null } } };
-    const listMember = await memberResponding(200, {
+    const listMember = await startMemberWithResponse(200, {
       users: [{ user: 'bob', roles: [fullRole] }, { user: 'x' }],
     });
-    const userMember = await memberResponding(200, { user: 'bob', roles: ['r', 's'] });
-    const emptyMember = await memberResponding(200, { users: null });
+    const userMember = await startMemberWithResponse(200, { user: 'bob', roles: ['r', 's'] });
+    const emptyMember = await startMemberWithResponse(200, { users: null });
 
     const users = await createClient([listMember.url]).auth.users();
     const bob = await createClient([userMember.url]).auth.user('bob');
@@ -66,8 +66,8 @@ describe('AuthApi', () => {
 
   it('parses roles and the auth status', async () => {
     const role = { role: 'r', permissions: { kv: { read: ['/a'], write: null } } };
-    const rolesMember = await memberResponding(200, { roles: [role] });
-    const enabledMember = await memberResponding(200, { enabled: true });
+    const rolesMember = await startMemberWithResponse(200, { roles: [role] });
+    const enabledMember = await startMemberWithResponse(200, { enabled: true });
 
     const roles = await createClient([rolesMember.url]).auth.roles();
     const enabled = await createClient([enabledMember.url]).auth.isEnabled();
@@ -81,7 +81,7 @@ describe('AuthApi', () => {
     [409, 'write', 'E_AUTH_REFUSED'],
     [500, 'write', 'E_UNKNOWN_OUTCOME'],
   ])('maps status %d for a %s to %s', async (status, kind, code) => {
-    const member = await memberResponding(status, { message: 'because' });
+    const member = await startMemberWithResponse(status, { message: 'because' });
     const { auth } = createClient([member.url]);
 
     const request = kind === 'read' ? auth.users() : auth.addRole('r');

@@ -9,9 +9,9 @@ import { arbitraryMessage } from './support/arbitrary.js';
 import { messageTypes } from './support/message-types.js';
 
 /** Runs the generator from `encodeInParts` to completion, and returns its result. */
-function finishMeasuring(measuring: Generator<undefined, LongMessage, undefined>): LongMessage {
+function finishMeasuring(steps: Generator<undefined, LongMessage, undefined>): LongMessage {
   for (;;) {
-    const step = measuring.next();
+    const step = steps.next();
     if (step.done === true) return step.value;
   }
 }
@@ -64,10 +64,10 @@ it.each<[string, MessageType<object>, object]>([
     { responses: kvs.map((prevKv) => ({ responsePut: { prevKv } })) },
   ],
 ])('encodes %s in parts of about 64 KiB, and yields while measuring', (_label, type, message) => {
-  const measuring = type.encodeInParts(message)!;
+  const steps = type.encodeInParts(message)!;
 
-  expect(measuring.next().done).toBe(false);
-  const parts = readParts(finishMeasuring(measuring));
+  expect(steps.next().done).toBe(false);
+  const parts = readParts(finishMeasuring(steps));
 
   expect(Buffer.concat(parts).equals(type.encode(message))).toBe(true);
   expect(Math.max(...parts.map((part) => part.length))).toBeLessThan(2 * 65_536);

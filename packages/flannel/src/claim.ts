@@ -58,13 +58,13 @@ async function tryToClaim(
   const sameAddressLeases = leases.filter((lease) => lease.holder?.publicIp === holder.publicIp);
   const localLeases = sameAddressLeases.filter((lease) => !belongsToOtherNode(lease, holder));
   const current = selectLease(config, localLeases, preferred);
-  const rival = sameAddressLeases.find((lease) => {
+  const conflictingLease = sameAddressLeases.find((lease) => {
     return (
       belongsToOtherNode(lease, holder) && (current?.createdIndex ?? Infinity) > lease.createdIndex
     );
   });
-  if (rival !== undefined) {
-    await challengeRival(options, rival, current);
+  if (conflictingLease !== undefined) {
+    await resolveAddressConflict(options, conflictingLease, current);
     return undefined;
   }
   const unusable = localLeases.find((lease) => lease !== current && lease.ttlSeconds !== undefined);
@@ -124,24 +124,31 @@ async function createLease(
  * restore the value. If the value is restored, throws `FlannelError` E_ADDRESS_IN_USE. Otherwise
  * takes over the lease.
  */
-async function challengeRival(
+async function resolveAddressConflict(
   { registry, holder, clock, logger, signal }: ClaimOptions,
-  rival: Lease,
+  conflictingLease: Lease,
   current: Lease | undefined,
 ): Promise<void> {
-  const { nodeId } = rival.holder ?? {};
-  const subnet = formatSubnet(rival.subnet);
+  const { nodeId } = conflictingLease.holder ?? {};
+  const subnet = formatSubnet(conflictingLease.subnet);
   logger.info('checking whether the node with the same address is alive', { nodeId, subnet });
-  const challengeText = JSON.stringify({ ...JSON.parse(rival.text), AskedBy: holder.nodeId });
-  const challenged = await registry.replace(rival, challengeText, rival.ttlSeconds);
+  const challengeText = JSON.stringify({
+    ...JSON.parse(conflictingLease.text),
+    AskedBy: holder.nodeId,
+  });
+  const challenged = await registry.replace(
+    conflictingLease,
+    challengeText,
+    conflictingLease.ttlSeconds,
+  );
   if (challenged === undefined) return;
   await clock.sleep(livenessTimeoutMs, { signal });
   if ((await registry.replace(challenged, formatLeaseValue(holder))) !== undefined) return;
   if (current?.ttlSeconds !== undefined) await registry.remove(current);
-  const rivalDescription = `node ${nodeId}, which has the subnet ${subnet}`;
+  const otherNodeDescription = `node ${nodeId}, which has the subnet ${subnet}`;
   throw new FlannelError(
     'E_ADDRESS_IN_USE',
-    `the public address ${holder.publicIp} is already used by ${rivalDescription}. Give each node a unique address`,
+    `the public address ${holder.publicIp} is already used by ${otherNodeDescription}. Give each node a unique address`,
   );
 }
 

@@ -22,9 +22,9 @@ export type LeaseManagerOptions = Omit<ClaimOptions, 'signal'> & {
 
 export class LeaseManager {
   readonly #options: LeaseManagerOptions;
-  readonly #closing = new AbortController();
-  readonly #rounds: PeriodicTask;
-  #watching = new AbortController();
+  readonly #closeController = new AbortController();
+  readonly #syncTask: PeriodicTask;
+  #watchController = new AbortController();
   #subnet: Subnet | undefined;
   #otherLeases: readonly Lease[] = [];
   /** The last problem that was logged, so that it is not logged repeatedly. Cleared after a successful claim. */
@@ -32,13 +32,13 @@ export class LeaseManager {
 
   constructor(options: LeaseManagerOptions) {
     this.#options = options;
-    this.#rounds = new PeriodicTask({
+    this.#syncTask = new PeriodicTask({
       clock: options.clock,
       periodMs: 60_000,
       retryMs: 1_000,
       gatherMs: 50,
       rest: 9,
-      round: () => this.#round(),
+      round: () => this.#sync(),
       // Disable the task's own logging. `#logProblem` logs failures instead, so that a different
       // problem is reported even if it directly follows another.
       logger: silentLogger,
@@ -51,17 +51,17 @@ export class LeaseManager {
    * returns within a day.
    */
   async close(): Promise<void> {
-    this.#closing.abort();
-    this.#watching.abort();
-    await this.#rounds.close();
+    this.#closeController.abort();
+    this.#watchController.abort();
+    await this.#syncTask.close();
   }
 
-  async #round(): Promise<void> {
-    const { signal } = this.#closing;
+  async #sync(): Promise<void> {
+    const { signal } = this.#closeController;
     const preferred = this.#subnet ?? this.#options.previous;
     // Stop watching first. A claim that fails may write to leases, and those writes must not
     // trigger another attempt.
-    this.#watching.abort();
+    this.#watchController.abort();
     try {
       const claim = await claimSubnet({ ...this.#options, signal }, preferred);
       if (signal.aborted) return;
@@ -108,10 +108,10 @@ export class LeaseManager {
 
   #watch(fromIndex: number): void {
     const { registry, logger } = this.#options;
-    const { signal } = (this.#watching = new AbortController());
+    const { signal } = (this.#watchController = new AbortController());
     registry.nextChange(fromIndex, signal).then(
       () => {
-        if (!signal.aborted) this.#rounds.wake();
+        if (!signal.aborted) this.#syncTask.wake();
       },
       (error: unknown) => {
         logger.warn('cannot watch the leases; polling instead', {

@@ -22,8 +22,8 @@ const transferTimeoutMs = 1_000;
  * for this long (at most `quietWaitMsMax`). Otherwise a request that is already in transit would
  * get no response.
  */
-const drainTailMs = 100;
-const drainTailMsMax = 1_000;
+const quietPeriodMs = 100;
+const quietWaitMsMax = 1_000;
 /**
  * How long a stopped member keeps responding to v2 clients with "server stopped". etcd takes about
  * this long to exit.
@@ -173,7 +173,7 @@ export class MemberLifecycle {
     await server.handOver(Math.min(transferTimeoutMs, graceMs));
     const pending = (): number => app.pending + (v3?.pending ?? 0);
     while (pending() > 0 && clock.now() < deadline) await clock.sleep(5);
-    await this.#rejectUntilQuiet(Math.min(deadline, clock.now() + drainTailMsMax));
+    await this.#rejectUntilQuiet(Math.min(deadline, clock.now() + quietWaitMsMax));
     await server.close();
     await app.close();
     await this.#listenerHooks.closeListeners();
@@ -191,7 +191,7 @@ export class MemberLifecycle {
     let rejectedBefore: number;
     do {
       rejectedBefore = this.app.turnedAway;
-      const tailMs = Math.min(drainTailMs, Math.max(0, deadline - clock.now()));
+      const tailMs = Math.min(quietPeriodMs, Math.max(0, deadline - clock.now()));
       await new Promise<void>((resolve) => setAwakeTimer(clock, tailMs, resolve));
     } while (this.app.turnedAway > rejectedBefore && clock.now() < deadline);
   }

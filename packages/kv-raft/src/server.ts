@@ -63,7 +63,7 @@ export async function startMember(
   const loggerFor = startOptions.loggerFor ?? (() => startOptions.logger);
   const options = { ...startOptions, loggerFor, config: await resolveDataDirs(startOptions) };
   const { config, logger } = options;
-  const { content, foreign } = inspectDataDir(config.dataDir);
+  const { content, unknownFiles } = inspectDataDir(config.dataDir);
   if (content === 'both') {
     throw new ServerError(
       'E_DATA_DIR_BOTH',
@@ -71,17 +71,17 @@ export async function startMember(
       { details: { dataDir: config.dataDir } },
     );
   }
-  for (const name of foreign) {
+  for (const name of unknownFiles) {
     logger.warn(
       `found invalid file/dir ${name} under data dir ${config.dataDir} (Ignore this if you are upgrading etcd)`,
     );
   }
   if (content === 'proxy') {
     logger.info('the server is already initialized as proxy before, starting as etcd proxy...');
-    return { kind: 'proxy', peerUrls: await DiscoveryState.proxyPeers(options) };
+    return { kind: 'proxy', peerUrls: await DiscoveryState.findProxyPeers(options) };
   }
   if (content === 'empty' && config.proxy !== 'off') {
-    return { kind: 'proxy', peerUrls: await DiscoveryState.proxyPeers(options) };
+    return { kind: 'proxy', peerUrls: await DiscoveryState.findProxyPeers(options) };
   }
   if (content === 'member' && config.proxy !== 'off') {
     logger.info('the server is already initialized as member before, starting as etcd member...');
@@ -123,7 +123,7 @@ async function startLifecycle(
   const lock = await acquireDataDir(dataDirOptions, options.onFatal);
   cleanup.push(() => lock.release());
   const listeners = await bindListeners(options, cleanup);
-  if (isRestart) warnIgnored(options);
+  if (isRestart) warnAboutIgnoredSettings(options);
   const plan = isRestart
     ? undefined
     : await resolveBootstrap({ ...options, logger: loggerFor('discovery') }, listeners.dialOptions);
@@ -134,7 +134,7 @@ async function startLifecycle(
   await listeners.bindPeers();
   if (plan !== undefined) {
     await initializeMember(dataDirOptions, plan, config);
-    await DiscoveryState.forget(config);
+    await DiscoveryState.removeStateFile(config);
   }
   const lockedOptions = { ...dataDirOptions, confirmHeld: () => lock.confirm() };
   const { storage, recovered: stored } = await openMember(lockedOptions, () => lock.release());
@@ -218,8 +218,8 @@ function toDataDirOptions(options: ResolvedOptions, metrics: MemberMetrics): Dat
 }
 
 /** Logs the bootstrap settings that are ignored on a restart. */
-function warnIgnored({ config, logger }: StartOptions): void {
-  DiscoveryState.warnIgnored(config, logger);
+function warnAboutIgnoredSettings({ config, logger }: StartOptions): void {
+  DiscoveryState.warnIfIgnored(config, logger);
   if (config.initialData !== undefined) {
     logger.info('-initial-data is ignored: this member already has data');
   }

@@ -90,7 +90,7 @@ export function needsV3(name: string): boolean {
  * it changes none.
  */
 function explainIneffectiveFeatures(text: string): string | undefined {
-  const reasons = new Set(changedFeatures(text).map(({ idle = '' }) => idle));
+  const reasons = new Set(changedFeatures(text).map(({ noEffectReason = '' }) => noEffectReason));
   return reasons.size === 0 ? undefined : [...reasons].join('; ');
 }
 
@@ -136,8 +136,12 @@ function validateValue({ kind, choices = [] }: Flag, value: string): string | un
 
 function validateFeatures(text: string): string | undefined {
   try {
-    const unsupported = changedFeatures(text).find(({ missing }) => missing !== undefined);
-    return unsupported && `a list without ${unsupported.name}: ${unsupported.missing ?? ''}`;
+    const unsupported = changedFeatures(text).find(
+      ({ unsupportedReason }) => unsupportedReason !== undefined,
+    );
+    return (
+      unsupported && `a list without ${unsupported.name}: ${unsupported.unsupportedReason ?? ''}`
+    );
   } catch {
     return `NAME=true or NAME=false, where NAME is one of ${featureNames}`;
   }

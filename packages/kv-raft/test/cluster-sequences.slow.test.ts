@@ -10,10 +10,10 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { startMember } from '../src/server.js';
 import { ClusterPlayer } from './sequences/cluster-player.js';
 import { record, isRecording } from './sequences/record.js';
-import { isMarked, parseSequences, withResponses } from './sequences/sequence.js';
+import { differsFromEtcd, parseSequences, withResponses } from './sequences/sequence.js';
 import type { Sequence } from './sequences/sequence.js';
-import { planCluster } from './support/etcd2.js';
-import type { ClusterMember } from './support/etcd2.js';
+import { createMemberConfigs } from './support/etcd2.js';
+import type { MemberConfig } from './support/etcd2.js';
 import { exchange, get, listMembers } from './support/exchange.js';
 import { startOptions, temporaryDirectory } from './support/member.js';
 import { cleanEnvironment, stopChild, hasEtcd } from './support/programs.js';
@@ -26,7 +26,7 @@ type Cluster = AsyncDisposable & { readonly urls: readonly string[] };
 const probeUrl = 'http://127.0.0.1:9';
 
 type StartMembers = (
-  members: readonly ClusterMember[],
+  members: readonly MemberConfig[],
   strict: boolean,
 ) => Promise<() => Promise<void>>;
 
@@ -56,7 +56,7 @@ const startRealEtcd: StartMembers = (members, strict) => {
 
 async function startCluster(start: StartMembers, strict: boolean): Promise<Cluster> {
   const directory = await temporaryDirectory();
-  const members = await planCluster(directory.path, ['a', 'b', 'c']);
+  const members = await createMemberConfigs(directory.path, ['a', 'b', 'c']);
   const urls = members.map(({ url }) => url);
   // The sequences remove the last member, so it must not be the leader: losing the leader would
   // block changes for a while. Start it only after the others have elected one.
@@ -134,7 +134,7 @@ async function isReady(urls: readonly string[]): Promise<true | undefined> {
 /** Reduces the responses of steps that are marked as differing between etcd and Corral to their status line. */
 function trimMarkedToStatus(sequence: Sequence): Sequence {
   const responses = sequence.steps.map((step) =>
-    step.response.slice(0, isMarked(step) ? 1 : undefined),
+    step.response.slice(0, differsFromEtcd(step) ? 1 : undefined),
   );
   return withResponses(sequence, responses);
 }
@@ -161,7 +161,9 @@ describe.each(['lax', 'strict'])('cluster/%s.txt', (name) => {
       });
       afterAll(async () => {
         await cluster?.[Symbol.asyncDispose]();
-        record(path, played, (step) => (isCorral ? !hasEtcd || isMarked(step) : !isMarked(step)));
+        record(path, played, (step) =>
+          isCorral ? !hasEtcd || differsFromEtcd(step) : !differsFromEtcd(step),
+        );
       });
 
       it.each(read().map((sequence) => [sequence.name, sequence] as const))(

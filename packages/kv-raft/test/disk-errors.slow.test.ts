@@ -3,7 +3,7 @@
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
-import { ProcessCluster, canInject, canRun } from './support/process-cluster.js';
+import { ProcessCluster, canInjectDiskErrors, canSpawnEtcd2 } from './support/process-cluster.js';
 import type { MemberProcess } from './support/process-cluster.js';
 
 const timeoutMs = 120_000;
@@ -44,7 +44,7 @@ function firstSegmentPath(cluster: ProcessCluster, name: string): string {
   return join(wal, first);
 }
 
-describe.runIf(canInject)('one of three members with a failing disk', () => {
+describe.runIf(canInjectDiskErrors)('one of three members with a failing disk', () => {
   const sharedCluster = ProcessCluster.forSuite(['one', 'two', 'three']);
 
   /** Restarts member "one" of the shared cluster under strace, which injects `fault` into its system calls. */
@@ -117,7 +117,7 @@ describe.runIf(canInject)('one of three members with a failing disk', () => {
 });
 
 // Must run after the tests above, whose members use the same addresses.
-describe.runIf(canInject)('one of three members whose disk is full at startup', () => {
+describe.runIf(canInjectDiskErrors)('one of three members whose disk is full at startup', () => {
   it(
     'rejects writes with a disk-full error, and still serves reads',
     async () => {
@@ -147,7 +147,7 @@ describe.runIf(canInject)('one of three members whose disk is full at startup', 
   );
 });
 
-describe.runIf(canRun)('starting on an existing data directory', () => {
+describe.runIf(canSpawnEtcd2)('starting on an existing data directory', () => {
   async function writeAndStop(): Promise<ProcessCluster> {
     const cluster = ProcessCluster.forTest(['one']);
     const first = cluster.start('one');

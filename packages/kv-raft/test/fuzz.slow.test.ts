@@ -20,7 +20,7 @@ const lanes = Number(process.env['FUZZ_LANES'] ?? 1);
 const seed = Number(process.env['FUZZ_SEED'] ?? randomPrng().below(2 ** 31));
 const disagreementsMax = 20;
 /** The store is emptied after this many requests, so that listings stay short. */
-const sweepEvery = 2_000;
+const cleanupIntervalRequests = 2_000;
 
 describe.runIf(hasEtcd)('random requests', () => {
   it(
@@ -64,7 +64,7 @@ async function findDisagreements(laneSeed: number, count: number): Promise<reado
   for (let i = 1; i <= count && differences.length < disagreementsMax; i += 1) {
     const { index: replyIndex } = await compare(randomRequest(prng, index));
     index = Math.max(index, Number(replyIndex ?? 0));
-    if (i % sweepEvery !== 0) continue;
+    if (i % cleanupIntervalRequests !== 0) continue;
     for (const request of cleanupRequests(await listKeys(member.url))) await compare(request);
   }
   if ((await get(member.url, '/version')).status !== 200)

@@ -5,7 +5,12 @@ import { basename, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Player } from './sequences/player.js';
 import { record, isRecording } from './sequences/record.js';
-import { isMarked, parseSequences, withResponses, withoutMarked } from './sequences/sequence.js';
+import {
+  differsFromEtcd,
+  parseSequences,
+  withResponses,
+  withoutMarked,
+} from './sequences/sequence.js';
 import type { Sequence } from './sequences/sequence.js';
 import { startSingleMember } from './support/member.js';
 import { hasEtcd, startEtcd } from './support/programs.js';
@@ -34,7 +39,9 @@ describe('Corral matches the recorded v2 responses', () => {
 
   describe.each(files)('sequences/%s:', (file) => {
     const played: Sequence[] = [];
-    afterAll(() => record(join(sequencesDir, file), played, (step) => !hasEtcd || isMarked(step)));
+    afterAll(() =>
+      record(join(sequencesDir, file), played, (step) => !hasEtcd || differsFromEtcd(step)),
+    );
 
     it.each(sequencesOf(file).map((sequence) => [sequence.name, sequence] as const))(
       '%s',
@@ -54,7 +61,7 @@ describe.runIf(hasEtcd)('etcd 3.4 matches the recorded v2 responses', () => {
 
   describe.each(files)('sequences/%s:', (file) => {
     const played: Sequence[] = [];
-    afterAll(() => record(join(sequencesDir, file), played, (step) => !isMarked(step)));
+    afterAll(() => record(join(sequencesDir, file), played, (step) => !differsFromEtcd(step)));
 
     it.each(sequencesOf(file).map((sequence) => [sequence.name, sequence] as const))(
       '%s',

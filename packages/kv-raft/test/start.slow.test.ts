@@ -11,7 +11,7 @@ import { poll, seededPrng, silentLogger, systemClock } from '@corral/kit';
 import { RecordingLog } from '@corral/kit/testing';
 import { startEmbeddedStore } from '../src/embedded.js';
 import { startMember } from '../src/server.js';
-import { planCluster } from './support/etcd2.js';
+import { createMemberConfigs } from './support/etcd2.js';
 import {
   exchange,
   readResponse,
@@ -246,7 +246,7 @@ describe('discovery', () => {
 
     const solo = await startFromArgs(args);
     const members = await listMembers(solo.clientUrls[0]!);
-    const surplus = await startMember(
+    const extraMember = await startMember(
       startOptions(
         [
           ...args,
@@ -279,7 +279,7 @@ describe('discovery', () => {
       message: expect.stringMatching(/discovery: cluster is full.*use a new token/) as string,
     });
     expect(members.map((member) => member.id)).toEqual([solo.memberId]);
-    expect(surplus).toEqual({ kind: 'proxy', peerUrls: ['http://127.0.0.1:9'] });
+    expect(extraMember).toEqual({ kind: 'proxy', peerUrls: ['http://127.0.0.1:9'] });
     await solo.stop({ graceMs: 0 });
     await discoveryBackend.stop({ graceMs: 0 });
   });
@@ -333,7 +333,7 @@ describe('an embedded store', () => {
 describe('two members that advertise the same client URL', () => {
   it('log a warning at startup', async () => {
     await using directory = await temporaryDirectory();
-    const plans = await planCluster(directory.path, ['a', 'b']);
+    const plans = await createMemberConfigs(directory.path, ['a', 'b']);
     const log = new RecordingLog();
     const sharedUrlArgs = ['-advertise-client-urls', plans[0]!.url];
 

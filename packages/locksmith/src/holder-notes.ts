@@ -40,7 +40,7 @@ export class HolderNotes {
       },
     );
     return ids.map((id) => {
-      const noteNode = nodes.find(({ key }) => key === this.#keyOf(id));
+      const noteNode = nodes.find(({ key }) => key === this.#noteKey(id));
       return parseNote(noteNode?.value ?? '');
     });
   }
@@ -48,14 +48,14 @@ export class HolderNotes {
   /** Saves a machine's note. Errors are ignored, because the lock is valid without it. */
   async write(id: string, { since, ...note }: HolderNote): Promise<void> {
     const value = JSON.stringify({ since: new Date(since).toISOString(), ...note });
-    await this.#keys.set(this.#keyOf(id), value).catch(() => undefined);
+    await this.#keys.set(this.#noteKey(id), value).catch(() => undefined);
   }
 
   async remove(id: string): Promise<void> {
-    await this.#keys.delete(this.#keyOf(id)).catch(() => undefined);
+    await this.#keys.delete(this.#noteKey(id)).catch(() => undefined);
   }
 
-  #keyOf(id: string): string {
+  #noteKey(id: string): string {
     return `${this.#dir}/${escapeKeySegment(id)}`;
   }
 }

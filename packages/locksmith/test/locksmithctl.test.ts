@@ -106,7 +106,7 @@ describe('lock, unlock and status', () => {
     });
     expect(await run('unlock')).toMatchObject({ code: 0, stderr: '' });
     expect(await run('unlock m1')).toMatchObject({ code: 0, stderr: '' });
-    expect(await cluster().value(lockKey)).toBe('{"semaphore":2,"max":2,"holders":[]}');
+    expect(await cluster().readValue(lockKey)).toBe('{"semaphore":2,"max":2,"holders":[]}');
   });
 
   it('suggests the unlock command for a lock that has been held for a long time', async () => {
@@ -205,7 +205,7 @@ describe('reboot', () => {
       code: 1,
       stderr: `Error rebooting: ${reason}\nThe lock was released.\n`,
     });
-    expect(await cluster().value(lockKey)).toBe('{"semaphore":1,"max":1,"holders":[]}');
+    expect(await cluster().readValue(lockKey)).toBe('{"semaphore":1,"max":1,"holders":[]}');
   });
 
   it('keeps the lock after a failed reboot if the machine already held it', async () => {
@@ -216,7 +216,7 @@ describe('reboot', () => {
     expect(result.stderr).toBe(
       'self already holds the lock.\nError rebooting: systemctl reboot exited with 1\n',
     );
-    expect(await cluster().value(lockKey)).toBe('{"semaphore":0,"max":1,"holders":["self"]}');
+    expect(await cluster().readValue(lockKey)).toBe('{"semaphore":0,"max":1,"holders":["self"]}');
   });
 });
 
@@ -251,8 +251,8 @@ describe('options', () => {
     await locksmithctl([...endpointArgs, 'lock', 'm1'], { environment });
     await locksmithctl([...endpointArgs, '-group=b', 'lock', 'm2'], { environment });
 
-    expect(await cluster().value(`${lockRoot}/groups/a/semaphore`)).toContain('["m1"]');
-    expect(await cluster().value(`${lockRoot}/groups/b/semaphore`)).toContain('["m2"]');
+    expect(await cluster().readValue(`${lockRoot}/groups/a/semaphore`)).toContain('["m1"]');
+    expect(await cluster().readValue(`${lockRoot}/groups/b/semaphore`)).toContain('["m2"]');
   });
 
   it('prints each request with -debug', async () => {

@@ -21,7 +21,7 @@ describe('the lock’s value', () => {
     const values: (string | undefined)[] = [];
     const recordAfter = async (change: Promise<unknown>): Promise<void> => {
       await change;
-      values.push(await cluster().value(lockKey));
+      values.push(await cluster().readValue(lockKey));
     };
 
     await recordAfter(lock.setMax(2));
@@ -47,7 +47,7 @@ describe('the lock’s value', () => {
 
     for (const id of ['\u{1F600}', '\uFFFD', '<a>', 'B']) await lock.lock(id, 'test');
 
-    expect(await cluster().value(lockKey)).toBe(
+    expect(await cluster().readValue(lockKey)).toBe(
       '{"semaphore":0,"max":4,"holders":["\\u003ca\\u003e","B","\uFFFD","\u{1F600}"]}',
     );
   });
@@ -65,7 +65,7 @@ describe('the lock’s value', () => {
 
     expect(status).toMatchObject({ available, max: 1, problem: undefined });
     expect(status.holders.map(({ id }) => id)).toEqual(ids);
-    expect(await cluster().value(lockKey)).toBe(text);
+    expect(await cluster().readValue(lockKey)).toBe(text);
   });
 
   it.each(['no JSON', '', '[]', 'null', '{"semaphore":"1"}', '{"holders":[1]}', '{"max":1.5}'])(
@@ -82,7 +82,7 @@ describe('the lock’s value', () => {
       await expect(lock.lock('a', 'test')).rejects.toMatchObject(expectedError);
       await expect(lock.unlock('a')).rejects.toMatchObject(expectedError);
       await expect(lock.setMax(2)).rejects.toMatchObject(expectedError);
-      expect(await cluster().value(lockKey)).toBe(text);
+      expect(await cluster().readValue(lockKey)).toBe(text);
     },
   );
 
@@ -100,7 +100,7 @@ describe('the lock’s value', () => {
         `etcdctl set --swap-with-value '${text}' ${lockKey} '${repaired}'`,
     });
     await expect(lock.unlock('a')).rejects.toMatchObject({ code: 'E_LOCK_VALUE' });
-    expect(await cluster().value(lockKey)).toBe(text);
+    expect(await cluster().readValue(lockKey)).toBe(text);
   });
 });
 
@@ -148,7 +148,9 @@ describe('lock groups', () => {
 
     const { node } = await cluster().client.keys.get(`${lockRoot}/groups`);
     expect(node.nodes.map((child) => child.key)).toEqual([`${lockRoot}/groups/a%2Fb+c%2A%27`]);
-    expect(await cluster().value(`${lockRoot}/groups/a%2Fb+c%2A%27/semaphore`)).toContain('["m1"]');
+    expect(await cluster().readValue(`${lockRoot}/groups/a%2Fb+c%2A%27/semaphore`)).toContain(
+      '["m1"]',
+    );
     expect((await createLock().status()).holders).toEqual([]);
   });
 
@@ -193,7 +195,7 @@ describe('concurrent updates', () => {
     });
 
     expect(await createLock({ etcd }).lock('a', 'test')).toEqual({ kind: 'taken' });
-    expect(await cluster().value(lockKey)).toBe('{"semaphore":4,"max":5,"holders":["a"]}');
+    expect(await cluster().readValue(lockKey)).toBe('{"semaphore":4,"max":5,"holders":["a"]}');
   });
 
   it('fails with E_LOCK_RACES if every attempt loses a race', async () => {
@@ -211,13 +213,13 @@ describe('concurrent updates', () => {
 
   it.each(['written', 'lost'])(
     'recovers from a write with an unknown outcome that was in fact %s',
-    async (fate) => {
+    async (actualOutcome) => {
       let writeCount = 0;
       const etcd = interceptWrites(async (forward) => {
         writeCount += 1;
         if (writeCount % 2 === 0) return forward();
-        if (fate === 'written') await forward();
-        if (fate === 'written') writeCount += 1;
+        if (actualOutcome === 'written') await forward();
+        if (actualOutcome === 'written') writeCount += 1;
         throw new ClientError('E_UNKNOWN_OUTCOME', 'no response');
       });
       const lock = createLock({ etcd });
@@ -225,7 +227,7 @@ describe('concurrent updates', () => {
       expect(await lock.setMax(2)).toBe(1);
       expect(await lock.lock('a', 'test')).toEqual({ kind: 'taken' });
       expect(await lock.unlock('a')).toBe(true);
-      expect(await cluster().value(lockKey)).toBe('{"semaphore":2,"max":2,"holders":[]}');
+      expect(await cluster().readValue(lockKey)).toBe('{"semaphore":2,"max":2,"holders":[]}');
     },
   );
 });

@@ -13,8 +13,8 @@ function formatPeriod(now: string, start: string, length: string): string {
   const window = parseWindow(start, length);
   if (window === undefined) throw new Error('no window');
   const clock = new ManualClock({ wallTime: Date.parse(`${now}:00Z`) });
-  const { begin, end } = currentOrNextPeriod(window, clock);
-  return [begin, end].map((time) => new Date(time).toISOString().slice(0, 16)).join(' ');
+  const { begin: periodStart, end } = currentOrNextPeriod(window, clock);
+  return [periodStart, end].map((time) => new Date(time).toISOString().slice(0, 16)).join(' ');
 }
 
 describe('currentOrNextPeriod', () => {

@@ -54,7 +54,7 @@ const kinds = {
   close: watcherIndex,
   beginSnapshot: fc.constant(undefined),
   pullSnapshot: fc.record({ chunks: fc.nat({ max: 9 }), maxBytes: fc.constantFrom(1, 60, 500) }),
-  applyOnSecond: fc.nat({ max: 9 }),
+  applyOnFollower: fc.nat({ max: 9 }),
 };
 type Kinds = typeof kinds;
 type Steps = { [K in keyof Kinds]: [K, Kinds[K] extends fc.Arbitrary<infer T> ? T : never] };

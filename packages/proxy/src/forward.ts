@@ -20,8 +20,8 @@ export type ForwardOptions = {
   /** Called when a response suggests that an endpoint lacks the v2 API. */
   readonly onMissingPath: (url: string) => void;
   readonly metrics: ProxyMetrics;
-  readonly members: ConnectionPool;
-  readonly probes: Pick<MemberProber, 'areAllServing' | 'sortServingFirst'>;
+  readonly pool: ConnectionPool;
+  readonly prober: Pick<MemberProber, 'areAllServing' | 'sortServingFirst'>;
   readonly clock: Clock;
   readonly logger: Logger;
   /**
@@ -56,7 +56,7 @@ export async function forward(
   request: BufferedRequest,
   client: Client,
 ): Promise<void> {
-  const { endpoints, clock, logger, members, metrics, probes } = options;
+  const { endpoints, clock, logger, pool, metrics, prober } = options;
   const startedAt = clock.now();
   if ((request.headers.via ?? '').includes(options.viaToken)) {
     sendError(
@@ -66,10 +66,10 @@ export async function forward(
     );
     return;
   }
-  const isShared = isPipelinableRead(request);
-  let urls = endpoints.available(startedAt, isShared ? members.pipelined?.url : undefined);
-  if (!probes.areAllServing(urls)) {
-    urls = await probes.sortServingFirst(urls);
+  const isPipelined = isPipelinableRead(request);
+  let urls = endpoints.available(startedAt, isPipelined ? pool.pipelined?.url : undefined);
+  if (!prober.areAllServing(urls)) {
+    urls = await prober.sortServingFirst(urls);
     if (client.isDisconnected) return;
   }
   if (urls.length === 0) {
@@ -84,10 +84,10 @@ export async function forward(
   for (const url of urls) {
     triedCount += 1;
     const exchange = { options, url, request, client, wireRequest, startedAt };
-    const connection = isShared ? members.acquirePipelined(url) : members.acquire(url, true);
+    const connection = isPipelined ? pool.acquirePipelined(url) : pool.acquire(url, true);
     let attempt = await tryEndpoint(exchange, connection);
     if (attempt.kind === 'failed' && attempt.stale && isSafeToRetry && !client.isDisconnected) {
-      attempt = await tryEndpoint(exchange, members.acquire(url, false));
+      attempt = await tryEndpoint(exchange, pool.acquire(url, false));
     }
     if (attempt.kind === 'responded') return;
     if (client.isDisconnected) {

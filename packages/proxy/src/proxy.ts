@@ -74,9 +74,9 @@ export async function startProxy(options: ProxyOptions): Promise<RunningProxy> {
   const isSelf = (url: string): boolean => servers.some((server) => pointsToServer(url, server));
   const directory = new MemberDirectory({ ...options, endpoints, isSelf });
   const clients = new ConnectionTracker({ most: options.clientsMax, mostPerAddress: 0 });
-  const members = new ConnectionPool(options);
-  const probes = new MemberProber(options);
-  const handler = new RequestHandler(options, { directory, endpoints, clients, members, probes });
+  const pool = new ConnectionPool(options);
+  const prober = new MemberProber(options);
+  const handler = new RequestHandler(options, { directory, endpoints, clients, pool, prober });
   try {
     for (const url of options.listenClientUrls) {
       const server = await listen(url, handler.handle, options);
@@ -100,8 +100,8 @@ export async function startProxy(options: ProxyOptions): Promise<RunningProxy> {
       );
       await handler.drain();
       clients.destroy();
-      members.close();
-      probes.close();
+      pool.close();
+      prober.close();
       await Promise.all(closed);
     },
   };
@@ -111,7 +111,7 @@ export async function startProxy(options: ProxyOptions): Promise<RunningProxy> {
 function attachConnectionHandlers(
   server: Server,
   clients: ConnectionTracker,
-  { fastPath, protocols }: RequestHandler,
+  { fastPath, protocolDetector }: RequestHandler,
 ): void {
   const isTls = isSecure(server);
   if (isTls) server.on('connection', (socket: Socket) => clients.add(socket));
@@ -119,7 +119,7 @@ function attachConnectionHandlers(
     if (isTls) clients.secured(socket);
     else clients.add(socket);
     if (socket.destroyed) return;
-    protocols.choose(socket, toNodeServer, (firstBytes) => {
+    protocolDetector.choose(socket, toNodeServer, (firstBytes) => {
       new FastPathClient(fastPath, socket, toNodeServer, firstBytes);
     });
   });
@@ -129,8 +129,8 @@ type Dependencies = {
   readonly directory: MemberDirectory;
   readonly endpoints: Endpoints;
   readonly clients: ConnectionTracker;
-  readonly members: ConnectionPool;
-  readonly probes: MemberProber;
+  readonly pool: ConnectionPool;
+  readonly prober: MemberProber;
 };
 
 /** Handles the requests of all listeners. */
@@ -140,7 +140,7 @@ class RequestHandler {
   readonly #metrics = new ProxyMetrics();
   readonly #forwardOptions: ForwardOptions;
   readonly fastPath: FastPathService;
-  readonly protocols: ProtocolDetector;
+  readonly protocolDetector: ProtocolDetector;
   #inFlightCount = 0;
 
   constructor(options: ProxyOptions, dependencies: Dependencies) {
@@ -164,8 +164,8 @@ class RequestHandler {
         void this.#serve(client, () => forward(this.#forwardOptions, request, client));
       },
     };
-    this.protocols = new ProtocolDetector(0, (socket) => dependencies.clients.keep(socket));
-    this.protocols.serve((socket, firstBytes, toNodeServer) => {
+    this.protocolDetector = new ProtocolDetector(0, (socket) => dependencies.clients.keep(socket));
+    this.protocolDetector.serve((socket, firstBytes, toNodeServer) => {
       // A read-only proxy cannot tunnel HTTP/2, because it cannot tell reads from writes in a tunnel.
       if (options.mode === 'readonly') passToNodeServer(socket, firstBytes, toNodeServer);
       else void tunnelToMember(this.#forwardOptions, socket, firstBytes);

@@ -1,7 +1,7 @@
 // Incrementally parses the HTTP responses of members (RFC 9112, sections 6 and 7.1).
 import { CodedError } from '@corral/kit';
 
-export class AnswerError extends CodedError<'E_PROXY_ANSWER'> {}
+export class MalformedResponseError extends CodedError<'E_PROXY_ANSWER'> {}
 
 /** The result of parsing one chunk of a response. */
 export type ResponseChunk = {
@@ -225,6 +225,6 @@ function removeHeaders(lines: string, connectionOptions: readonly string[]): str
     .join('');
 }
 
-function malformedError(reason: string): AnswerError {
-  return new AnswerError('E_PROXY_ANSWER', `cannot forward the response: ${reason}`);
+function malformedError(reason: string): MalformedResponseError {
+  return new MalformedResponseError('E_PROXY_ANSWER', `cannot forward the response: ${reason}`);
 }

@@ -38,13 +38,13 @@ export async function tunnelToMember(
   firstBytes: Buffer,
   requestLine = http2RequestLine,
 ): Promise<void> {
-  const { endpoints, clock, metrics, probes } = options;
+  const { endpoints, clock, metrics, prober } = options;
   metrics.recordReceived(requestLine);
   client.pause();
   client.on('error', () => undefined);
   client.setNoDelay(true);
   client.setKeepAlive(true, keepAliveMs);
-  for (const url of await probes.sortServingFirst(endpoints.available(clock.now()))) {
+  for (const url of await prober.sortServingFirst(endpoints.available(clock.now()))) {
     const member = await connectToMember(
       options,
       url,
@@ -73,11 +73,11 @@ export async function tunnelToMember(
 
 /** Resolves with a connection to the member, or with the reason why connecting failed. */
 function connectToMember(
-  { members, clock }: ForwardOptions,
+  { pool, clock }: ForwardOptions,
   url: string,
   protocols: string[],
 ): Promise<Socket | string> {
-  const { dialling: dialOptions, dialTimeoutMs } = members.options;
+  const { dialling: dialOptions, dialTimeoutMs } = pool.options;
   return new Promise((resolve) => {
     const member = dial(url, dialOptions, protocols);
     const onTimeout = (): void => void member.destroy(new Error('dial timed out'));

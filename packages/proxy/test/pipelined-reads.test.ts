@@ -18,13 +18,13 @@ function sendBatch(url: string, paths: readonly string[], method = 'GET', header
   // Advance the rotation so that `url` comes next.
   endpoints.available(0);
   const limits = { dialTimeoutMs: 0, writeTimeoutMs: 0, readTimeoutMs: 0 };
-  const members = new ConnectionPool({
+  const pool = new ConnectionPool({
     clock,
     dialling: { dialMap: (host) => host },
     ...limits,
   });
-  onTestFinished(() => members.close());
-  const probes = { areAllServing: () => true, sortServingFirst: () => Promise.resolve([]) };
+  onTestFinished(() => pool.close());
+  const prober = { areAllServing: () => true, sortServingFirst: () => Promise.resolve([]) };
   const dependencies = {
     clock,
     logger: silentLogger,
@@ -42,10 +42,10 @@ function sendBatch(url: string, paths: readonly string[], method = 'GET', header
       write: ({ body }) => (bodies[i] = (bodies[i] ?? '') + body.toString()) !== '',
     };
     const request = { method, url: `/v2/keys/${path}`, headers, body: Buffer.alloc(0) };
-    void forward({ endpoints, members, probes, ...dependencies, ...callbacks }, request, client);
+    void forward({ endpoints, pool, prober, ...dependencies, ...callbacks }, request, client);
     return client;
   });
-  return { clients, texts: bodies, available: () => endpoints.list(clock.now()) };
+  return { clients, bodies, available: () => endpoints.list(clock.now()) };
 }
 
 const responseFor = (path: string, extraHeaders = ''): string =>
@@ -65,7 +65,7 @@ describe('pipelined reads', () => {
     const member = await startBatchMember((paths, socket) => {
       responders.push(() => void socket.write(paths.map((path) => responseFor(path)).join('')));
     });
-    const { clients, texts: bodies } = sendBatch(member.url, ['a', 'bb', 'c']);
+    const { clients, bodies } = sendBatch(member.url, ['a', 'bb', 'c']);
     await waitUntil(() => responders.length > 0);
 
     const [disconnecting] = clients;
@@ -87,7 +87,7 @@ describe('pipelined reads', () => {
       if (paths.length > 1 && shouldClose) socket.end();
     });
 
-    const { texts: bodies, available } = sendBatch(member.url, ['abc', 'b', 'c']);
+    const { bodies, available } = sendBatch(member.url, ['abc', 'b', 'c']);
     await waitUntil(() => !bodies.includes(''));
 
     expect([bodies, available()[0]]).toEqual([['a', 'b', 'c'], member.url]);

@@ -123,10 +123,10 @@ describe.runIf(missing.length === 0)('proxy in front of a real etcd', () => {
         const head = await sendRequest(url, '/v2/keys/r', { method: 'HEAD' });
         const list = await sendRequest(url, '/v2/config/local/proxy');
         const get = await etcdctl(url, 'get', '/r');
-        const refused = await etcdctl(url, 'set', '/r', '2');
+        const rejectedSet = await etcdctl(url, 'set', '/r', '2');
         const { status, text, headers } = put;
         const length = headers['content-length'];
-        return { status, text, length, head: head.status, list: list.text, get, refused };
+        return { status, text, length, head: head.status, list: list.text, get, rejectedSet };
       }),
     );
 

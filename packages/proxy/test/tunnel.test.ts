@@ -234,6 +234,6 @@ describe('WebSocket tunnel', () => {
     expect(await requestWebSocket(readonlyProxy.url, '/v3/watch').readUntil('\r\n\r\n')).toMatch(
       /^HTTP\/1\.1 501 /,
     );
-    expect(member.requests.map((fake) => fake.url)).toEqual(['/v2/keys']);
+    expect(member.requests.map((recorded) => recorded.url)).toEqual(['/v2/keys']);
   });
 });

@@ -222,7 +222,7 @@ export class RaftNode {
     this.#readyNumber += 1;
     const number = this.#readyNumber;
     const entries = core.log.takeUnsubmitted();
-    this.#discardReplacedEntries(entries[0]?.index);
+    this.#truncatePendingSaves(entries[0]?.index);
     const snapshot = core.snapshotToInstall;
     const termOrVoteChanged =
       core.term !== this.#hardState.term || core.vote !== this.#hardState.vote;
@@ -365,7 +365,7 @@ export class RaftNode {
    * entries are not marked stable. This is needed even if an identical entry is appended again
    * later, because the disk holds a different entry in between.
    */
-  #discardReplacedEntries(firstReplaced: Index | undefined): void {
+  #truncatePendingSaves(firstReplaced: Index | undefined): void {
     if (firstReplaced === undefined) return;
     for (const unsaved of this.#unsaved) unsaved.index = Math.min(unsaved.index, firstReplaced - 1);
   }

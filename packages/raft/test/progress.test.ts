@@ -5,13 +5,13 @@ import { Progress } from '../src/progress.js';
 const limits = { messages: 3, bytes: 100 };
 
 /** The follower's position is unknown, and the leader has just sent a probe. */
-const probing = (): Progress => {
+const createProbing = (): Progress => {
   const progress = new Progress(8, limits);
   progress.onEntriesSent(9, 10);
   return progress;
 };
 /** The follower has entries up to 5. Entries 6 to 9 are in flight in two messages. */
-const replicating = (): Progress => {
+const createReplicating = (): Progress => {
   const progress = new Progress(8, limits);
   progress.onAccepted(5);
   progress.onEntriesSent(7, 10);
@@ -19,14 +19,14 @@ const replicating = (): Progress => {
   return progress;
 };
 /** Like `replicating`, but a third message fills the in-flight window. */
-const windowFull = (): Progress => {
-  const progress = replicating();
+const createWithFullWindow = (): Progress => {
+  const progress = createReplicating();
   progress.onEntriesSent(10, 10);
   return progress;
 };
 /** The follower has entries up to 5 and is receiving a snapshot at index 20. */
-const snapshotting = (): Progress => {
-  const progress = replicating();
+const createSendingSnapshot = (): Progress => {
+  const progress = createReplicating();
   progress.onSnapshotSent(20);
   return progress;
 };
@@ -41,23 +41,29 @@ describe('Progress', () => {
   const notPaused = false;
 
   it.each([
-    ['probing', probing, ['probe', 0, 8, 0, isPaused]],
-    ['replicating', replicating, ['replicate', 5, 10, 2, notPaused]],
-    ['the window is full', windowFull, ['replicate', 5, 11, 3, isPaused]],
-    ['sending a snapshot', snapshotting, ['snapshot', 5, 6, 0, isPaused]],
+    ['probing', createProbing, ['probe', 0, 8, 0, isPaused]],
+    ['replicating', createReplicating, ['replicate', 5, 10, 2, notPaused]],
+    ['the window is full', createWithFullWindow, ['replicate', 5, 11, 3, isPaused]],
+    ['sending a snapshot', createSendingSnapshot, ['snapshot', 5, 6, 0, isPaused]],
   ])('reports its state while %s', (_, createProgress, expected) => {
     expect(summarize(createProgress())).toEqual(expected);
   });
 
   it.each([
-    ['of a probe', probing, 7, true, ['replicate', 7, 8, 0, notPaused]],
-    ['of one in-flight message', replicating, 7, true, ['replicate', 7, 10, 1, notPaused]],
-    ['of part of a message', replicating, 6, true, ['replicate', 6, 10, 2, notPaused]],
-    ['of more than was sent', replicating, 12, true, ['replicate', 12, 13, 0, notPaused]],
-    ['that is stale', replicating, 3, false, ['replicate', 5, 10, 2, notPaused]],
-    ['that is a duplicate', replicating, 5, false, ['replicate', 5, 10, 2, notPaused]],
-    ['of entries before the snapshot', snapshotting, 19, true, ['snapshot', 19, 20, 0, isPaused]],
-    ['of the snapshot', snapshotting, 20, true, ['replicate', 20, 21, 0, notPaused]],
+    ['of a probe', createProbing, 7, true, ['replicate', 7, 8, 0, notPaused]],
+    ['of one in-flight message', createReplicating, 7, true, ['replicate', 7, 10, 1, notPaused]],
+    ['of part of a message', createReplicating, 6, true, ['replicate', 6, 10, 2, notPaused]],
+    ['of more than was sent', createReplicating, 12, true, ['replicate', 12, 13, 0, notPaused]],
+    ['that is stale', createReplicating, 3, false, ['replicate', 5, 10, 2, notPaused]],
+    ['that is a duplicate', createReplicating, 5, false, ['replicate', 5, 10, 2, notPaused]],
+    [
+      'of entries before the snapshot',
+      createSendingSnapshot,
+      19,
+      true,
+      ['snapshot', 19, 20, 0, isPaused],
+    ],
+    ['of the snapshot', createSendingSnapshot, 20, true, ['replicate', 20, 21, 0, notPaused]],
   ])('handles an acknowledgment %s', (_, createProgress, index, advanced, expected) => {
     const progress = createProgress();
 
@@ -66,20 +72,20 @@ describe('Progress', () => {
   });
 
   it.each([
-    ['of a probe, with a hint', probing, 7, 3, true, ['probe', 0, 4, 0, notPaused]],
+    ['of a probe, with a hint', createProbing, 7, 3, true, ['probe', 0, 4, 0, notPaused]],
     [
       'of a probe, with a hint past the rejected index',
-      probing,
+      createProbing,
       7,
       9,
       true,
       ['probe', 0, 7, 0, notPaused],
     ],
-    ['of an older probe', probing, 6, 3, false, ['probe', 0, 8, 0, isPaused]],
-    ['of a pipelined append', replicating, 9, 6, true, ['probe', 5, 7, 0, notPaused]],
+    ['of an older probe', createProbing, 6, 3, false, ['probe', 0, 8, 0, isPaused]],
+    ['of a pipelined append', createReplicating, 9, 6, true, ['probe', 5, 7, 0, notPaused]],
     [
       'of a pipelined append, with a hint past the rejected index',
-      replicating,
+      createReplicating,
       7,
       9,
       true,
@@ -87,7 +93,7 @@ describe('Progress', () => {
     ],
     [
       'of a pipelined append, with a hint below match',
-      replicating,
+      createReplicating,
       9,
       2,
       true,
@@ -95,7 +101,7 @@ describe('Progress', () => {
     ],
     [
       'of an index that has since been acknowledged',
-      replicating,
+      createReplicating,
       5,
       3,
       false,
@@ -103,7 +109,7 @@ describe('Progress', () => {
     ],
     [
       'of an append sent before the snapshot',
-      snapshotting,
+      createSendingSnapshot,
       5,
       3,
       false,
@@ -117,10 +123,14 @@ describe('Progress', () => {
   });
 
   it.each([
-    ['allows another probe', probing, ['probe', 0, 8, 0, notPaused]],
-    ['leaves a window with free slots unchanged', replicating, ['replicate', 5, 10, 2, notPaused]],
-    ['frees one slot in a full window', windowFull, ['replicate', 5, 11, 2, notPaused]],
-    ['stays paused during a snapshot', snapshotting, ['snapshot', 5, 6, 0, isPaused]],
+    ['allows another probe', createProbing, ['probe', 0, 8, 0, notPaused]],
+    [
+      'leaves a window with free slots unchanged',
+      createReplicating,
+      ['replicate', 5, 10, 2, notPaused],
+    ],
+    ['frees one slot in a full window', createWithFullWindow, ['replicate', 5, 11, 2, notPaused]],
+    ['stays paused during a snapshot', createSendingSnapshot, ['snapshot', 5, 6, 0, isPaused]],
   ])('%s on a heartbeat reply', (_, createProgress, expected) => {
     const progress = createProgress();
     const before = progress.status().recentlyActive;
@@ -132,9 +142,9 @@ describe('Progress', () => {
   });
 
   it.each([
-    ['keeps waiting for the probe reply', probing, ['probe', 0, 8, 0, isPaused]],
-    ['falls back to probing', replicating, ['probe', 5, 6, 0, notPaused]],
-    ['keeps waiting for the snapshot', snapshotting, ['snapshot', 5, 6, 0, isPaused]],
+    ['keeps waiting for the probe reply', createProbing, ['probe', 0, 8, 0, isPaused]],
+    ['falls back to probing', createReplicating, ['probe', 5, 6, 0, notPaused]],
+    ['keeps waiting for the snapshot', createSendingSnapshot, ['snapshot', 5, 6, 0, isPaused]],
   ])('%s when the connection is lost', (_, createProgress, expected) => {
     const progress = createProgress();
 
@@ -147,17 +157,22 @@ describe('Progress', () => {
   it.each([
     [
       'probes after the snapshot if it was delivered',
-      snapshotting,
+      createSendingSnapshot,
       true,
       ['probe', 5, 21, 0, isPaused],
     ],
     [
       'probes at the old position if the snapshot failed',
-      snapshotting,
+      createSendingSnapshot,
       false,
       ['probe', 5, 6, 0, isPaused],
     ],
-    ['ignores a stale snapshot result', replicating, false, ['replicate', 5, 10, 2, notPaused]],
+    [
+      'ignores a stale snapshot result',
+      createReplicating,
+      false,
+      ['replicate', 5, 10, 2, notPaused],
+    ],
   ])('%s', (_, createProgress, succeeded, expected) => {
     const progress = createProgress();
 

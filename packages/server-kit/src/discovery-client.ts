@@ -198,14 +198,14 @@ class DiscoveryClient {
   async #isOwnRegistration(id: string, value: string): Promise<boolean> {
     const { stateFile } = this.#options;
     const state = await readFile(stateFile, 'utf8').catch(() => '');
-    if (!state.includes(id) || !this.#retried) return false;
+    if (!state.includes(id) || !this.#hasRetried) return false;
     const listing = await this.list();
     return listing.registrations.some(
       (registration) => registration.key === id && registration.value === value,
     );
   }
 
-  #retried = false;
+  #hasRetried = false;
 
   /** Retries indefinitely on connection errors and 5xx responses. */
   async #sendWithRetry(request: DiscoveryRequest): Promise<DiscoveryResponse> {
@@ -216,7 +216,7 @@ class DiscoveryClient {
         throw new Error(`the discovery service responded with status ${response.status}`);
       } catch (error) {
         if (error instanceof BootstrapError) throw error;
-        this.#retried = true;
+        this.#hasRetried = true;
         await this.#backOff('cluster status check', error);
       }
     }

@@ -128,7 +128,7 @@ function splitUrl(url: BaseUrl): { scheme: string; host: string; port: string } 
 }
 
 const queryTimeoutMs = 5_000;
-const tries = 2;
+const queryAttemptsMax = 2;
 
 /**
  * Resolves names as this machine does: SRV records through DNS, and addresses through the system
@@ -136,7 +136,7 @@ const tries = 2;
  * of query go to them instead.
  */
 export function createSystemResolver(servers?: readonly string[]): DnsResolver {
-  const resolver = new Resolver({ timeout: queryTimeoutMs, tries });
+  const resolver = new Resolver({ timeout: queryTimeoutMs, tries: queryAttemptsMax });
   if (servers !== undefined) resolver.setServers(servers);
   return {
     srv: (name) => resolver.resolveSrv(name),

@@ -188,7 +188,7 @@ function varintWidth(value: number): number {
 }
 
 /** Number of characters to pass to one `String.fromCharCode` call. Stays within the engine's limit on arguments. */
-const unitsPerCall = 4096;
+const charsPerCall = 4096;
 /** Up to this length, a plain loop is cheaper than calling a Buffer method. */
 const shortLengthMax = 16;
 /** Reusable arrays of character codes for decoding short strings, indexed by string length. */
@@ -207,8 +207,8 @@ function readLatin1(bytes: Uint8Array, start: number, end: number): string {
   }
   if ('latin1Slice' in bytes) return (bytes as WithLatin1Slice).latin1Slice(start, end);
   let text = '';
-  for (let from = start; from < end; from += unitsPerCall) {
-    const slice = bytes.subarray(from, Math.min(from + unitsPerCall, end));
+  for (let from = start; from < end; from += charsPerCall) {
+    const slice = bytes.subarray(from, Math.min(from + charsPerCall, end));
     // `apply` accepts any array-like, but its type requires an array.
     text += String.fromCharCode.apply(null, slice as ArrayLike<number> as number[]);
   }

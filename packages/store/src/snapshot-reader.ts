@@ -50,7 +50,7 @@ export function* readSnapshot(
     return throwDamaged(`version ${preambleBytes[magicLength] ?? 0} is not supported`);
   }
   const builder = new ContentBuilder(options);
-  while (!builder.ended) {
+  while (!builder.isComplete) {
     const header = source.take(frameHeaderBytes);
     if (header === undefined) return throwDamaged('its final record is missing');
     const view = new DataView(header.buffer, header.byteOffset, header.byteLength);
@@ -79,7 +79,7 @@ class ContentBuilder {
   readonly #placeholders = new Set<TreeNode>();
   #nodes = 0;
   #events = 0;
-  #ended = false;
+  #isComplete = false;
 
   constructor(options: ContentOptions) {
     this.#tree = new Tree(options.namespaces);
@@ -87,14 +87,14 @@ class ContentBuilder {
     this.#directory = this.#tree.root;
   }
 
-  get ended(): boolean {
-    return this.#ended;
+  get isComplete(): boolean {
+    return this.#isComplete;
   }
 
   /** Reads one record. */
   read(reader: ByteReader): void {
     const tag = reader.byte();
-    if (this.#ended) return throwDamaged('there is a record after its end');
+    if (this.#isComplete) return throwDamaged('there is a record after its end');
     if ((tag === recordTag.head) !== (this.#head === undefined)) {
       return throwDamaged('its header is misplaced');
     }
@@ -184,7 +184,7 @@ class ContentBuilder {
     if (this.#history.lastIndex !== this.#head?.index) {
       return throwDamaged('its history does not end at its index');
     }
-    this.#ended = true;
+    this.#isComplete = true;
   }
 }
 

@@ -115,7 +115,7 @@ export class FakeProcesses implements Processes {
   }
 
   /** The number of open notify sockets. */
-  get sockets(): number {
+  get openSocketCount(): number {
     return this.#sockets.size;
   }
 
@@ -134,7 +134,7 @@ export class FakeProcesses implements Processes {
   }
 
   /** Makes the running process of `path` write READY=1 to its pipe. */
-  ready(path: string): void {
+  signalReady(path: string): void {
     this.#findRunning(path).request.onReady?.();
   }
 

@@ -2,7 +2,7 @@
 // store's indexes is checked across all keys.
 import type { History, Operation, Version } from '../history/history.js';
 import { versionAfter } from '../history/describe.js';
-import { compile, type Committed, type CompileOptions, type Contradiction } from './compile.js';
+import { compile, type CommitLookup, type CompileOptions, type Contradiction } from './compile.js';
 import { sortByInvocation, explain, describeStaleIndex, stateToVersion } from './explain.js';
 import { findOutOfOrder } from './index-order.js';
 import { computeReadFloors, checkNonQuorumRead } from './non-quorum-reads.js';
@@ -14,7 +14,7 @@ export type CheckOptions = {
    * index at which it took effect, or 'never' if it is in no log or changed nothing. Returns
    * undefined if the logs cannot decide that.
    */
-  readonly committed?: Committed;
+  readonly committed?: CommitLookup;
   /** The keys that existed before the first operation. All other keys start out absent. */
   readonly initial?: ReadonlyMap<string, Version>;
   /** The maximum number of search steps per key before the check gives up. Default: 20,000,000. */

@@ -9,17 +9,17 @@ import { groupEquivalentWrites, assignWritersByValue } from './unindexed-writes.
  * Looks up a write in the members' Raft logs after the run. Returns its index, 'never' if it will
  * never take effect, or undefined if the logs cannot decide that.
  */
-export type Committed = (operation: Operation) => number | 'never' | undefined;
+export type CommitLookup = (operation: Operation) => number | 'never' | undefined;
 
 export type CompileOptions = {
-  readonly committed?: Committed | undefined;
+  readonly committed?: CommitLookup | undefined;
   /** The key's version before the first operation. */
   readonly initial?: Version | undefined;
   /**
    * If set, only these operations are checked. Any other read is ignored, and any other write may
    * take effect at any time.
    */
-  readonly checked?: ReadonlySet<Operation> | undefined;
+  readonly checkedOperations?: ReadonlySet<Operation> | undefined;
   /**
    * True if `operations` is only a subset of the operations on the key. Only the order of indexes
    * is then checked, because an omitted write may have created any observed version.
@@ -28,7 +28,7 @@ export type CompileOptions = {
 };
 
 /** The input of the linearizability search for one key. */
-export type Problem = {
+export type SearchProblem = {
   readonly kind: 'problem';
   /** The steps of completed operations, in invocation order. */
   readonly steps: readonly Step[];
@@ -58,7 +58,7 @@ export type Contradiction = {
 export function compile(
   operations: readonly Operation[],
   options: CompileOptions = {},
-): Problem | Contradiction {
+): SearchProblem | Contradiction {
   const compiler = new Compiler(options);
   for (const operation of operations) compiler.add(operation);
   return compiler.finish();
@@ -79,7 +79,7 @@ class Compiler {
 
   add(operation: Operation): void {
     const { outcome, action } = operation;
-    const isAssumed = this.#options.checked?.has(operation) === false;
+    const isAssumed = this.#options.checkedOperations?.has(operation) === false;
     if (outcome.kind === 'not-taken') return;
     if (outcome.kind === 'unknown') {
       if (action.kind !== 'get') this.#addUnknownWrite(operation, action, isAssumed);
@@ -97,7 +97,7 @@ class Compiler {
     this.#steps.push(step);
   }
 
-  finish(): Problem | Contradiction {
+  finish(): SearchProblem | Contradiction {
     if (this.#contradiction !== undefined) return this.#contradiction;
     const { initial } = this.#options;
     const versions = [...this.#versions.values()];
@@ -380,7 +380,10 @@ function assignPositions(steps: Step[]): Step[] {
 }
 
 /** Builds the search input for a subset of a key's operations. Only the order of indexes is checked. */
-function createSubsetProblem(allSteps: readonly Step[], versions: ObservedVersion[]): Problem {
+function createSubsetProblem(
+  allSteps: readonly Step[],
+  versions: ObservedVersion[],
+): SearchProblem {
   const steps = allSteps.filter((step) =>
     step.effect === 'none'
       ? step.expectedIndex + step.storeIndex + step.staleReadIndex > 0

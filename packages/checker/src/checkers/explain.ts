@@ -8,7 +8,7 @@ import {
   writtenIndex,
   observedIndex,
 } from '../history/describe.js';
-import { compile, type CompileOptions, type Problem } from './compile.js';
+import { compile, type CompileOptions, type SearchProblem } from './compile.js';
 import { search, type SearchResult } from './search.js';
 import type { State } from './step.js';
 
@@ -41,7 +41,7 @@ export function explain(
     return operation.invokedAt <= blockedEnd || isObservedWrite(operation);
   });
   const remaining = invoked.filter((operation) => !linearized.has(operation));
-  const compileSubset = (subset: readonly Operation[]): Problem | undefined =>
+  const compileSubset = (subset: readonly Operation[]): SearchProblem | undefined =>
     asProblem(compile(sortByInvocation(subset), { isSubset: true }));
   for (let size = 16; ; size *= 16) {
     const nearby = [...order.slice(-size), ...remaining];
@@ -49,8 +49,8 @@ export function explain(
       return buildExplanation(minimize(nearby, compileSubset), compileSubset, result);
     if (size > order.length) break;
   }
-  const compileInContext = (subset: readonly Operation[]): Problem | undefined =>
-    asProblem(compile(invoked, { ...options, checked: new Set(subset) }));
+  const compileInContext = (subset: readonly Operation[]): SearchProblem | undefined =>
+    asProblem(compile(invoked, { ...options, checkedOperations: new Set(subset) }));
   // Leave out operations that returned after the blocked one. Their responses may depend on later
   // operations, which are not included.
   const candidates = invoked.filter((operation) => {
@@ -64,7 +64,7 @@ export function explain(
   );
 }
 
-type CompileSubset = (subset: readonly Operation[]) => Problem | undefined;
+type CompileSubset = (subset: readonly Operation[]) => SearchProblem | undefined;
 
 /**
  * Shrinks a non-linearizable set of operations. Tries removing halves, then quarters and so on, and
@@ -92,11 +92,11 @@ function minimize(
  * Returns false only for a proven violation: a contradiction (undefined), or a search that finds no
  * order. Hitting the step limit proves nothing, so it returns true.
  */
-function isLinearizable(problem: Problem | undefined): boolean {
+function isLinearizable(problem: SearchProblem | undefined): boolean {
   return problem !== undefined && search(problem, 100_000).kind !== 'none';
 }
 
-function asProblem(compiled: ReturnType<typeof compile>): Problem | undefined {
+function asProblem(compiled: ReturnType<typeof compile>): SearchProblem | undefined {
   return compiled.kind === 'problem' ? compiled : undefined;
 }
 

@@ -4,7 +4,7 @@
 // checks that the read did not return a future state.
 import type { Operation } from '../history/history.js';
 import { describeOperation, observedIndex } from '../history/describe.js';
-import type { Problem } from './compile.js';
+import type { SearchProblem } from './compile.js';
 import type { ObservedVersion, Step } from './step.js';
 
 /**
@@ -33,7 +33,7 @@ export function computeReadFloors(
 export function checkNonQuorumRead(
   read: Operation,
   floor: number,
-  problem: Problem,
+  problem: SearchProblem,
 ): string | undefined {
   const { outcome } = read;
   const { versions } = problem;
@@ -60,7 +60,7 @@ function checkAbsence(
   read: Operation,
   memberIndex: number,
   isExact: boolean,
-  { versions, steps, unknownWriteGroups }: Problem,
+  { versions, steps, unknownWriteGroups }: SearchProblem,
 ): string | undefined {
   const newest = versions[countUpTo(versions, memberIndex) - 1];
   if (newest === undefined || newest.isDeletion) return undefined;

@@ -8,7 +8,7 @@
 // So the search only branches on writes without an index. A write that may never have taken effect
 // is only tried where it enables an otherwise impossible step. No valid order is missed this way,
 // because such a write can be dropped from an order wherever it enables nothing.
-import type { Problem } from './compile.js';
+import type { SearchProblem } from './compile.js';
 import {
   canApply,
   isTooLate,
@@ -35,7 +35,7 @@ export type SearchResult = {
   readonly blockedStep: Step;
 };
 
-export function search(problem: Problem, stepsMax: number): SearchResult {
+export function search(problem: SearchProblem, stepsMax: number): SearchResult {
   return new Search(problem, stepsMax).run();
 }
 
@@ -61,7 +61,7 @@ type ChoicePoint = {
 };
 
 class Search {
-  readonly #problem: Problem;
+  readonly #problem: SearchProblem;
   readonly #stepsMax: number;
   /** The sentinel at the head of the linked list of pending steps, which are in invocation order. */
   readonly #head: Step;
@@ -92,7 +92,7 @@ class Search {
   #sharedPrefixLength = 0;
   #longest: { order: Step[]; state: State; blockedStep: Step };
 
-  constructor(problem: Problem, stepsMax: number) {
+  constructor(problem: SearchProblem, stepsMax: number) {
     this.#problem = problem;
     this.#stepsMax = stepsMax;
     this.#head = linkSteps(problem.steps);

@@ -47,13 +47,13 @@ export type Scene = {
 };
 
 /** Only the last operations of the longest valid order are shown, up to this many. */
-const shownMax = 12;
+const shownOperationsMax = 12;
 const characterWidth = 6.7;
 const leftMargin = 96;
 
 export function buildScene(violation: Violation, history: History): Scene {
   const { order, impossible, operations: blamed } = violation;
-  const tail = order.slice(-shownMax);
+  const tail = order.slice(-shownOperationsMax);
   const end = impossible.returnedAt ?? impossible.invokedAt;
   const ordered = new Set(order);
   const concurrent = history.operations

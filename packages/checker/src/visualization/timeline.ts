@@ -9,7 +9,7 @@ const bucketWidth = 4;
 const leftMargin = 96;
 const width = leftMargin + bucketCount * bucketWidth;
 const laneHeight = 44;
-const barMax = 26;
+const barHeightMax = 26;
 const rowHeight = 15;
 const characterWidth = 6.7;
 const tickIntervals = 6;
@@ -127,14 +127,14 @@ function drawMark({ mark, row, from, to }: PositionedMark, bottom: number): stri
 }
 
 function drawLane(lane: Counts & { readonly name: string }, y: number, countMax: number): string {
-  const baseline = y + barMax + 4;
+  const baseline = y + barHeightMax + 4;
   const drawBars = (counts: readonly number[], direction: 1 | -1): string =>
     counts
       .map((count, i) => {
         if (count === 0) return '';
         const height = Math.max(
           1.5,
-          (count / countMax) * (direction < 0 ? barMax : laneHeight - barMax - 6),
+          (count / countMax) * (direction < 0 ? barHeightMax : laneHeight - barHeightMax - 6),
         );
         return `M${leftMargin + i * bucketWidth} ${baseline}v${round(direction * height)}h${bucketWidth - 1}v${round(-direction * height)}z`;
       })

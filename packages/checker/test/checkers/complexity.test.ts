@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { checkLocks, checkWatch, writeGaps } from '../../src/index.js';
 import type { Mark, Operation } from '../../src/index.js';
 import { compile } from '../../src/checkers/compile.js';
-import type { Problem } from '../../src/checkers/compile.js';
+import type { SearchProblem } from '../../src/checkers/compile.js';
 import { checkNonQuorumRead } from '../../src/checkers/non-quorum-reads.js';
 
 type CountReads = <T>(list: readonly T[]) => readonly T[];
@@ -52,7 +52,7 @@ function runWriteGaps(size: number, countReads: CountReads): void {
 
 function runNonQuorumReads(size: number, countReads: CountReads): void {
   const writes = range(size).map(write);
-  const compiled = compile(writes, {}) as Problem;
+  const compiled = compile(writes, {}) as SearchProblem;
   const problem = { ...compiled, versions: countReads(compiled.versions) };
   const action = { kind: 'get', quorum: false } as const;
   const absent = { kind: 'refused', reason: 'not-found', index: undefined } as const;

@@ -14,7 +14,7 @@ type SuccessfulOperation = Operation & {
   readonly returnedAt: number;
   readonly outcome: Extract<Outcome, { kind: 'ok' }>;
 };
-type Plant = (operations: readonly Operation[], random: Prng) => readonly Operation[];
+type AnomalyPlanter = (operations: readonly Operation[], random: Prng) => readonly Operation[];
 
 describe(`generated histories, starting at seed ${firstSeed}`, () => {
   it('accepts every valid history', () => {
@@ -40,7 +40,7 @@ describe(`generated histories, starting at seed ${firstSeed}`, () => {
     }
   });
 
-  it.each<[string, Plant]>([
+  it.each<[string, AnomalyPlanter]>([
     ['a stale read', plantStaleRead],
     ['a lost write', plantLostWrite],
     ['a write that was applied twice', plantDoubleApply],

@@ -83,12 +83,12 @@ class HistoryGenerator {
       return;
     }
     // A request without a response is never applied (0), applied on time (1), or applied late (2).
-    const fate = this.#random.below(3);
-    if (fate === 0) this.#recordUnknown(request);
+    const scenario = this.#random.below(3);
+    if (scenario === 0) this.#recordUnknown(request);
     else
       this.#pending.push({
         ...request,
-        appliedAt: fate === 1 ? appliedAt : appliedAt + this.#randomDuration(40),
+        appliedAt: scenario === 1 ? appliedAt : appliedAt + this.#randomDuration(40),
       });
     this.#clientCount += 1;
     this.#sendRequest(this.#clientCount - 1, invokedAt + 5);

@@ -89,7 +89,7 @@ export function authorizeKeys(
  * Resolves `user[:group]` or `:group` to numeric IDs. An omitted part yields an undefined ID, which
  * means "leave unchanged". Returns undefined if a name is unknown.
  */
-export function ownerIds(
+export function resolveOwnerIds(
   files: RootFiles,
   owner: string,
 ): { readonly uid: number | undefined; readonly gid: number | undefined } | undefined {

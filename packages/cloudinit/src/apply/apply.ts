@@ -4,7 +4,7 @@ import { errorMessage } from '@corral/kit';
 import type { Logger } from '@corral/kit';
 import { UnitError } from '@corral/units';
 import { CloudinitError } from '../read/errors.js';
-import { authorize, importKeys, describeKeySource } from './ssh-keys.js';
+import { authorizeAndCheckKeys, importKeys, describeKeySource } from './ssh-keys.js';
 import type { FetchKeys } from './ssh-keys.js';
 import type { Step } from './plan.js';
 import type { Target } from './target.js';
@@ -99,7 +99,7 @@ async function applyStep(step: Step, context: ApplyContext): Promise<void> {
       );
       return;
     case 'ssh-keys':
-      problems.push(...(await authorize(step.user, step.keys, target)));
+      problems.push(...(await authorizeAndCheckKeys(step.user, step.keys, target)));
       lines.push(`Authorized SSH keys for ${step.user} user`);
       return;
     case 'import-keys':

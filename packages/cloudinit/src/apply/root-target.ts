@@ -17,7 +17,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { TooLargeError, errorMessage, readLimitedSync, systemErrorCode } from '@corral/kit';
 import { enableUnit, isFileName, pathExists, resolveInRoot } from '@corral/units';
 import type { UnitSetup } from '@corral/units';
-import { authorizeKeys, ensureUser, ownerIds } from './accounts.js';
+import { authorizeKeys, ensureUser, resolveOwnerIds } from './accounts.js';
 import type { RootFiles } from './accounts.js';
 import { CloudinitError } from '../read/errors.js';
 import { limits } from '../read/limits.js';
@@ -199,7 +199,7 @@ class DirectoryFiles implements RootFiles {
    * problem message on failure.
    */
   #changeOwner(path: string, owner: string): string | undefined {
-    const ids = ownerIds(this, owner);
+    const ids = resolveOwnerIds(this, owner);
     if (ids === undefined) {
       return `owner ${owner} does not exist under this root; the owner is left unchanged`;
     }

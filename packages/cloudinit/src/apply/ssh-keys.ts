@@ -10,7 +10,7 @@ import type { Target } from './target.js';
 export type FetchKeys = (source: KeySource) => Promise<readonly string[]>;
 
 /** Writes all keys, including invalid ones, and returns a problem message for each invalid key. */
-export async function authorize(
+export async function authorizeAndCheckKeys(
   user: string,
   keys: readonly string[],
   target: Target,
@@ -35,7 +35,7 @@ export async function importKeys(
   try {
     const keySetName =
       source.kind === 'github' ? `github-${source.user}` : `coreos-cloudinit-${user}`;
-    return await authorize(user, await fetchKeys(source), target, keySetName);
+    return await authorizeAndCheckKeys(user, await fetchKeys(source), target, keySetName);
   } catch (error) {
     const linePrefix = line === undefined ? '' : `line ${line}: `;
     const message = `${linePrefix}cannot import SSH keys for user '${user}' from ${describeKeySource(source)}: ${errorMessage(error)}`;

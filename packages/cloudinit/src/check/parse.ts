@@ -49,7 +49,7 @@ export type ParseOptions = {
  */
 export function parseUserData(
   input: string,
-  { rules = '1.9.3', notes: savedNotes = [], withHints = true }: ParseOptions = {},
+  { rules = '1.9.3', notes: decodingNotes = [], withHints = true }: ParseOptions = {},
 ): UserData {
   if (input === '') return { kind: 'empty', findings: [] };
   if (input.startsWith('#!')) return { kind: 'script', findings: [] };
@@ -86,7 +86,7 @@ export function parseUserData(
      */
     get advice() {
       advice ??= [
-        ...[...savedNotes, ...notes].map(noteToFinding),
+        ...[...decodingNotes, ...notes].map(noteToFinding),
         ...collectAdvice(tree.root, this.config, text),
       ].sort(compareByPosition);
       return advice;

@@ -36,7 +36,7 @@ export function parseCidr(text: string): Cidr | undefined {
  * Returns the prefix length of a netmask, such as 24 for 255.255.255.0. Returns undefined unless
  * `mask` is a valid mask of the same family as `address`.
  */
-export function maskLength(mask: string, address: string): number | undefined {
+export function netmaskToPrefixLength(mask: string, address: string): number | undefined {
   const parsed = parseAddress(mask);
   if (parsed === undefined || isIPv4(parsed) !== isIPv4(address)) return undefined;
   const bitString = toBits(parsed);

@@ -1,6 +1,6 @@
 // Converts the subset of Debian's interfaces(5) format that providers use: stanzas for interfaces,
 // bonds and VLANs.
-import { maskLength, parseAddress, parseCidr, parseMac } from './addresses.js';
+import { netmaskToPrefixLength, parseAddress, parseCidr, parseMac } from './addresses.js';
 import { defaultIpv4, netconfError, renderNetworkFiles } from './interfaces.js';
 import type { Device, NetworkFiles, Route, AddressSettings } from './interfaces.js';
 import { stackInterfaces } from './stack.js';
@@ -105,7 +105,7 @@ function parseStaticSettings(
   };
   const address = parseAddress(getSingleArg('address'));
   const prefixLength =
-    address === undefined ? undefined : maskLength(getSingleArg('netmask'), address);
+    address === undefined ? undefined : netmaskToPrefixLength(getSingleArg('netmask'), address);
   if (address === undefined || prefixLength === undefined) {
     throw netconfError(`malformed static network config for ${JSON.stringify(name)}`);
   }
@@ -137,7 +137,8 @@ function parseRouteCommand(command: string): Route | undefined {
   if (gateway === undefined) return undefined;
   if (cidr !== undefined) return { destination: cidr.network, gateway };
   const network = parseAddress(argAfter('-net'));
-  const prefixLength = network === undefined ? undefined : maskLength(argAfter('netmask'), network);
+  const prefixLength =
+    network === undefined ? undefined : netmaskToPrefixLength(argAfter('netmask'), network);
   if (prefixLength === undefined) return undefined;
   return { destination: `${network}/${prefixLength}`, gateway };
 }

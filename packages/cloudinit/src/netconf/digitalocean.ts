@@ -1,7 +1,7 @@
 // Converts DigitalOcean metadata, which lists the addresses of each network card and identifies the
 // card by its MAC address.
 import { isIPv6 } from 'node:net';
-import { maskLength, invalidMacMessage, parseAddress, parseMac } from './addresses.js';
+import { netmaskToPrefixLength, invalidMacMessage, parseAddress, parseMac } from './addresses.js';
 import { defaultIpv4, defaultIpv6, netconfError, renderNetworkFiles } from './interfaces.js';
 import type { Interface, NetworkFiles, Route } from './interfaces.js';
 import {
@@ -63,7 +63,7 @@ function toInterface(
 function parseIpv4Cidr(json: JsonObject, label: string): string {
   const address = requireAddress(getString(json, 'ip_address'), `${label} address`);
   const mask = getString(json, 'netmask');
-  const prefixLength = maskLength(mask, address);
+  const prefixLength = netmaskToPrefixLength(mask, address);
   if (prefixLength === undefined) throw parseError(mask, `${label} mask`);
   return `${address}/${prefixLength}`;
 }

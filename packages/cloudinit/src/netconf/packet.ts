@@ -1,5 +1,5 @@
 // Converts Packet metadata. All network cards are joined in one bond, which holds all addresses.
-import { maskLength, parseAddress, parseMac } from './addresses.js';
+import { netmaskToPrefixLength, parseAddress, parseMac } from './addresses.js';
 import { defaultIpv4, defaultIpv6, netconfError, renderNetworkFiles } from './interfaces.js';
 import type { Interface, NetworkFiles, Route } from './interfaces.js';
 import {
@@ -59,7 +59,7 @@ export function convertPacket(document: unknown): NetworkFiles {
 function toCidr(block: JsonObject): string {
   const address = requireAddress(getString(block, 'address'));
   const mask = getString(block, 'netmask');
-  const prefixLength = maskLength(mask, address);
+  const prefixLength = netmaskToPrefixLength(mask, address);
   if (prefixLength === undefined)
     throw netconfError(`invalid netmask ${JSON.stringify(mask)} of ${address}`);
   return `${address}/${prefixLength}`;

@@ -34,7 +34,7 @@ import { readCommandLine } from './flags.js';
 import type { Arguments } from './flags.js';
 
 /** The parts of `process` that the program uses. */
-export type Io = {
+export type ProcessIo = {
   readonly stdout: (text: string) => void;
   readonly stderr: (text: string) => void;
   /** Whether stderr is a terminal. */
@@ -65,7 +65,7 @@ const localMachine: Machine = {
 /** Runs one command line; resolves to the exit code. */
 export async function runCloudinit(
   args: readonly string[],
-  io: Io,
+  io: ProcessIo,
   machine: Machine = localMachine,
 ): Promise<number> {
   const commandLine = readCommandLine(args);
@@ -86,7 +86,7 @@ type LoadedUserData = {
   readonly source: DataSource | undefined;
 };
 
-async function run(options: Arguments, io: Io, machine: Machine): Promise<number> {
+async function run(options: Arguments, io: ProcessIo, machine: Machine): Promise<number> {
   const log = createLog(io);
   const { environment } = io;
   const { fetchAttempts } = options;
@@ -140,7 +140,7 @@ async function run(options: Arguments, io: Io, machine: Machine): Promise<number
 function reportFindings(
   { content, displayName }: LoadedUserData,
   options: Arguments,
-  io: Io,
+  io: ProcessIo,
 ): UserData {
   const text = content?.text ?? '';
   if (text.length <= tunedLengthMax && splitLinesCached(text).length >= tunedLinesMin) {
@@ -187,7 +187,7 @@ function substituteAddresses(
 
 function printParseError(
   { findings, isYaml }: Extract<UserData, { readonly kind: 'error' }>,
-  { stdout }: Io,
+  { stdout }: ProcessIo,
 ): void {
   const message = findings[0]?.referenceMessage ?? '';
   const reason = isYaml ? `yaml: ${message}` : 'Unrecognized user-data format';
@@ -221,6 +221,6 @@ async function loadUserData(
   }
 }
 
-function createLog({ stderr }: Io): (line: string) => void {
+function createLog({ stderr }: ProcessIo): (line: string) => void {
   return (line) => stderr(`${escapeControls(line)}\n`);
 }

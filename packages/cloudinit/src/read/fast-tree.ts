@@ -19,12 +19,12 @@ export function readFastTree(text: string): TreeNode | undefined {
   try {
     return new FastReader(text).read();
   } catch (error) {
-    if (error instanceof UnsupportedSyntax) return undefined;
+    if (error instanceof UnsupportedSyntaxError) return undefined;
     throw error;
   }
 }
 
-class UnsupportedSyntax extends Error {}
+class UnsupportedSyntaxError extends Error {}
 
 /**
  * The nesting limit of this parser. It is far below `limits.depth`, so that input that is too deep
@@ -64,7 +64,7 @@ class FastReader {
     this.#nextLine();
     if (this.#lines[this.#lineIndex] === '---') this.#nextLine();
     const root = this.#readCollection(this.#column);
-    if (this.#lineIndex < this.#lineCount) throw new UnsupportedSyntax();
+    if (this.#lineIndex < this.#lineCount) throw new UnsupportedSyntaxError();
     return root;
   }
 
@@ -81,7 +81,7 @@ class FastReader {
 
   #readCollection(column: number): MapNode | ListNode {
     this.#depth += 1;
-    if (this.#depth > depthMax) throw new UnsupportedSyntax();
+    if (this.#depth > depthMax) throw new UnsupportedSyntaxError();
     const node = this.#isListItem(column) ? this.#readList(column) : this.#readMap(column);
     this.#depth -= 1;
     this.#countNode();
@@ -94,13 +94,13 @@ class FastReader {
     do {
       const colon = this.#lineText.indexOf(':', column);
       const name = this.#parseKey(colon, column);
-      if (name === undefined) throw new UnsupportedSyntax();
+      if (name === undefined) throw new UnsupportedSyntaxError();
       const keyPosition = entries.length === 0 ? position : this.#positionAt(column);
       this.#countNode();
       const value = this.#readValue(skipSpaces(this.#lineText, colon + 1), column, true);
       entries.push({ key: name.key, rawKey: name.rawKey, keyPosition, value });
     } while (this.#column === column);
-    if (this.#column > column) throw new UnsupportedSyntax();
+    if (this.#column > column) throw new UnsupportedSyntaxError();
     return { kind: 'map', entries, position };
   }
 
@@ -113,7 +113,7 @@ class FastReader {
       if (!this.#isListItem(column)) break;
       items.push(this.#readValue(skipSpaces(this.#lineText, column + 1), column, false));
     } while (this.#column === column);
-    if (this.#column > column) throw new UnsupportedSyntax();
+    if (this.#column > column) throw new UnsupportedSyntaxError();
     return { kind: 'list', items, position };
   }
 
@@ -164,7 +164,7 @@ class FastReader {
     let end = commentStart < 0 ? line.length : commentStart;
     while (line[end - 1] === ' ') end -= 1;
     const text = line.slice(column, end);
-    if (specialScalarPattern.test(text)) throw new UnsupportedSyntax();
+    if (specialScalarPattern.test(text)) throw new UnsupportedSyntaxError();
     return createScalarNode(resolvePlainScalar(text), text, position);
   }
 
@@ -178,14 +178,14 @@ class FastReader {
     while (/^ *$/.test(this.#lines[firstContentLine] ?? '-')) firstContentLine += 1;
     const indentation = skipSpaces(this.#lines[firstContentLine] ?? '', 0);
     const margin = ' '.repeat(indentation);
-    if (indentation <= parentColumn) throw new UnsupportedSyntax();
+    if (indentation <= parentColumn) throw new UnsupportedSyntaxError();
     const lines: string[] = [];
     for (this.#lineIndex = startLine; this.#lineIndex < this.#lineCount; this.#lineIndex += 1) {
       const line = this.#lines[this.#lineIndex] ?? '';
       if (!line.startsWith(margin) && skipSpaces(line, 0) < line.length) break;
       // A leading blank line with more spaces than the first content line is a YAML error.
       if (this.#lineIndex < firstContentLine && line.length > indentation)
-        throw new UnsupportedSyntax();
+        throw new UnsupportedSyntaxError();
       lines.push(line.slice(indentation));
     }
     const isAtEndOfFile = this.#lineIndex === this.#lines.length;
@@ -226,7 +226,7 @@ class FastReader {
 
   #countNode(): void {
     this.#nodeCount += 1;
-    if (this.#nodeCount > limits.nodes) throw new UnsupportedSyntax();
+    if (this.#nodeCount > limits.nodes) throw new UnsupportedSyntaxError();
   }
 }
 

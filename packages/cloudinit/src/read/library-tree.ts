@@ -13,7 +13,7 @@ import {
 } from 'yaml';
 import type { Node as YamlNode, Scalar, Document } from 'yaml';
 import { limits } from './limits.js';
-import { YamlProblem, formatGoValue, findLibraryProblem } from './yaml-problems.js';
+import { YamlError, formatGoValue, findLibraryError } from './yaml-problems.js';
 import { unfilledTemplateHint } from './syntax-hints.js';
 import { resolvePlainScalar, createScalarNode } from './scalars.js';
 import { toKeyName } from './tree-node.js';
@@ -24,7 +24,7 @@ export function readLibraryTree(text: string): TreeNode {
   const lines = new LineCounter();
   const document = parseDocument(text, lines);
   if (document === undefined) return { kind: 'null', position: { line: 1, column: 1 } };
-  const problem = findLibraryProblem(document, text, lines);
+  const problem = findLibraryError(document, text, lines);
   if (problem !== undefined) throw problem;
   return new TreeReader(text, lines).read(document.contents, 0);
 }
@@ -48,12 +48,12 @@ class TreeReader {
     this.#nodeCount += 1;
     const position = this.#positionOf(node);
     if (this.#nodeCount > limits.nodes) {
-      throw new YamlProblem(`more than ${limits.nodes} keys and values`, position, {
+      throw new YamlError(`more than ${limits.nodes} keys and values`, position, {
         rule: 'limit',
       });
     }
     if (depth > limits.depth) {
-      throw new YamlProblem(`nested deeper than ${limits.depth} levels`, position, {
+      throw new YamlError(`nested deeper than ${limits.depth} levels`, position, {
         rule: 'limit',
       });
     }
@@ -87,14 +87,13 @@ class TreeReader {
 
   #readAlias(name: string, position: Position, depth: number): TreeNode {
     const target = this.#anchors.get(name);
-    if (target === undefined)
-      throw new YamlProblem(`Unknown anchor '${name}' referenced`, position);
+    if (target === undefined) throw new YamlError(`Unknown anchor '${name}' referenced`, position);
     if (this.#ancestors.has(target)) {
-      throw new YamlProblem(`Anchor '${name}' value contains itself`, position);
+      throw new YamlError(`Anchor '${name}' value contains itself`, position);
     }
     this.#aliasCount += 1;
     if (this.#aliasCount > limits.aliases) {
-      throw new YamlProblem(`more than ${limits.aliases} aliases`, position, { rule: 'limit' });
+      throw new YamlError(`more than ${limits.aliases} aliases`, position, { rule: 'limit' });
     }
     this.#aliasDepth += 1;
     const tree = this.read(target, depth);
@@ -115,7 +114,7 @@ class TreeReader {
       const key = this.read(item.key, depth + 1);
       const value = this.read(item.value, depth + 1);
       if (key.kind === 'map' || key.kind === 'list') {
-        throw this.#invalidKeyProblem(key, keyPosition);
+        throw this.#invalidKeyError(key, keyPosition);
       }
       explicitEntries.push({ ...toKeyName(key), keyPosition, value });
     }
@@ -128,12 +127,12 @@ class TreeReader {
    * Builds the error for a key that is a map or list. The usual cause is an unfilled template
    * placeholder such as `{{ token }}`, which YAML parses as a map whose key is a map.
    */
-  #invalidKeyProblem(key: TreeNode, position: Position): YamlProblem {
+  #invalidKeyError(key: TreeNode, position: Position): YamlError {
     const message = `invalid map key: ${formatGoValue(key)}`;
     const line = this.#text.split('\n')[position.line - 1] ?? '';
     const template = /^\{\{.*?\}\}/.exec(line.slice(Math.max(0, position.column - 2)))?.[0];
-    if (template === undefined) return new YamlProblem(message, position);
-    return new YamlProblem(`${template} ${unfilledTemplateHint}`, position, {
+    if (template === undefined) return new YamlError(message, position);
+    return new YamlError(`${template} ${unfilledTemplateHint}`, position, {
       referenceMessage: message,
     });
   }
@@ -150,7 +149,7 @@ function mergedEntries(value: TreeNode, position: Position): readonly MapEntry[]
   const maps = value.kind === 'list' ? value.items : [value];
   return maps.flatMap((map) => {
     if (map.kind === 'map') return map.entries;
-    throw new YamlProblem('map merge requires map or sequence of maps as the value', position);
+    throw new YamlError('map merge requires map or sequence of maps as the value', position);
   });
 }
 
@@ -162,8 +161,7 @@ function readScalar(node: Scalar, text: string, position: Position): ScalarNode 
     isPlain || (tag !== undefined && tag !== 'str') ? resolvePlainScalar(text) : undefined;
   if (tag !== undefined && tag !== 'str' && resolved !== undefined) {
     const matchesTag = resolved.type === tag || (tag === 'float' && resolved.type === 'int');
-    if (!matchesTag)
-      throw new YamlProblem(`cannot decode !!str \`${text}\` as a !!${tag}`, position);
+    if (!matchesTag) throw new YamlError(`cannot decode !!str \`${text}\` as a !!${tag}`, position);
   }
   return createScalarNode(resolved ?? { type: 'string', value: text }, text, position);
 }
@@ -171,7 +169,7 @@ function readScalar(node: Scalar, text: string, position: Position): ScalarNode 
 function readBinary(text: string, position: Position): ScalarNode {
   const base64 = text.replace(/\s/g, '');
   if (!/^[A-Za-z0-9+/]*={0,2}$/.test(base64) || base64.length % 4 !== 0) {
-    throw new YamlProblem('!!binary value contains invalid base64 data', position);
+    throw new YamlError('!!binary value contains invalid base64 data', position);
   }
   const bytes = Buffer.from(base64, 'base64');
   const decoded = bytes.toString('utf8');
@@ -196,7 +194,7 @@ function parseDocument(text: string, lines: LineCounter): Document | undefined {
     // The parser's stack may be two entries deeper than the nesting: it has the document at the
     // bottom, and possibly a scalar on top.
     const deepest = parser.stack[limits.depth + 2];
-    if (deepest !== undefined) throw tooDeepProblem(text.slice(0, deepest.offset));
+    if (deepest !== undefined) throw tooDeepError(text.slice(0, deepest.offset));
   }
   for (const token of parser.end()) {
     for (const document of composer.next(token)) return document;
@@ -209,8 +207,8 @@ function parseDocument(text: string, lines: LineCounter): Document | undefined {
  * Builds the error for excessive nesting at the end of `precedingText`. The position is computed
  * from the text, because the `LineCounter` has not yet seen the most recent newlines.
  */
-function tooDeepProblem(precedingText: string): YamlProblem {
+function tooDeepError(precedingText: string): YamlError {
   const lines = precedingText.split('\n');
   const position = { line: lines.length, column: (lines.at(-1) ?? '').length + 1 };
-  return new YamlProblem(`nested deeper than ${limits.depth} levels`, position, { rule: 'limit' });
+  return new YamlError(`nested deeper than ${limits.depth} levels`, position, { rule: 'limit' });
 }

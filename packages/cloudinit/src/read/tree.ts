@@ -5,11 +5,11 @@ import { readLibraryTree } from './library-tree.js';
 import { formatMebibytes, limits } from './limits.js';
 import { readFastTree } from './fast-tree.js';
 import type { MapEntry, TreeNode } from './tree-node.js';
-import { YamlProblem, checkControlCharacters } from './yaml-problems.js';
+import { YamlError, checkControlCharacters } from './yaml-problems.js';
 
 export type TreeResult =
   | { readonly ok: true; readonly root: TreeNode }
-  | { readonly ok: false; readonly problem: YamlProblem };
+  | { readonly ok: false; readonly problem: YamlError };
 
 /** Reads the first document of `text`; never throws. */
 export function readTree(text: string): TreeResult {
@@ -18,13 +18,13 @@ export function readTree(text: string): TreeResult {
     if (problem !== undefined) return { ok: false, problem };
     return { ok: true, root: readFastTree(text) ?? readLibraryTree(text) };
   } catch (error) {
-    if (error instanceof YamlProblem) return { ok: false, problem: error };
-    return { ok: false, problem: new YamlProblem(String(error), { line: 1, column: 1 }) };
+    if (error instanceof YamlError) return { ok: false, problem: error };
+    return { ok: false, problem: new YamlError(String(error), { line: 1, column: 1 }) };
   }
 }
 
 /** If the text is too large, returns an error at the position where it exceeds the limit. */
-function checkSizeLimit(text: string): YamlProblem | undefined {
+function checkSizeLimit(text: string): YamlError | undefined {
   // A UTF-16 code unit takes at most three bytes in UTF-8.
   if (text.length * 3 <= limits.textBytes) return undefined;
   const bytes = Buffer.from(text);
@@ -35,7 +35,7 @@ function checkSizeLimit(text: string): YamlProblem | undefined {
     column: (linesWithinLimit.at(-1) ?? '').length + 1,
   };
   const hint = 'have a unit download large files instead of embedding them';
-  return new YamlProblem(`larger than ${formatMebibytes(limits.textBytes)}`, position, {
+  return new YamlError(`larger than ${formatMebibytes(limits.textBytes)}`, position, {
     rule: 'limit',
     hint,
   });

@@ -7,7 +7,7 @@ import { explainSyntax } from './syntax-hints.js';
 import type { Position, TreeNode } from './tree-node.js';
 import { YamlLines } from './yaml-lines.js';
 
-export class YamlProblem extends Error {
+export class YamlError extends Error {
   readonly rule: 'syntax' | 'limit';
   readonly position: Position;
   /** The line number that the original coreos-cloudinit reports. */
@@ -65,11 +65,11 @@ const libyamlMessages: readonly (readonly [string, RegExp, string])[] = [
 ];
 
 /** Returns the document's first error. An unknown directive, which the library only warns about, also counts. */
-export function findLibraryProblem(
+export function findLibraryError(
   document: Document,
   text: string,
   counter: LineCounter,
-): YamlProblem | undefined {
+): YamlError | undefined {
   const directive = document.warnings.find(({ code }) => code === 'BAD_DIRECTIVE');
   const error = document.errors[0] ?? directive;
   if (error === undefined) return undefined;
@@ -82,7 +82,7 @@ export function findLibraryProblem(
   const position = lines.skipBlankLines({ line, column: col });
   const libyamlError = predictLibyamlError(libyamlMessage ?? libraryMessage, position, lines);
   const explained = explainSyntax(libyamlError.message, position, lines);
-  return new YamlProblem(libyamlError.message, explained.position, {
+  return new YamlError(libyamlError.message, explained.position, {
     referenceLine: Math.max(1, libyamlError.line - 1),
     hint: explained.hint ?? (libyamlMessage === undefined ? undefined : libraryMessage),
   });
@@ -138,7 +138,7 @@ function predictLibyamlError(
 }
 
 /** Returns an error for the first character that YAML forbids, such as a control character. */
-export function checkControlCharacters(text: string): YamlProblem | undefined {
+export function checkControlCharacters(text: string): YamlError | undefined {
   const forbiddenPattern =
     /[\u0000-\u0008\u000b\u000c\u000e-\u001f\u007f-\u0084\u0086-\u009f\ufffe\uffff]/;
   const offset = text.search(forbiddenPattern);
@@ -149,7 +149,7 @@ export function checkControlCharacters(text: string): YamlProblem | undefined {
     column: (precedingLines.at(-1) ?? '').length + 1,
   };
   const hint = `found ${describeCharacter(text[offset] ?? '')}: delete it`;
-  return new YamlProblem('control characters are not allowed', position, { hint });
+  return new YamlError('control characters are not allowed', position, { hint });
 }
 
 /** Formats a value like Go's %#v. Used for keys that are not scalars, such as an unrendered `{{ x }}`. */

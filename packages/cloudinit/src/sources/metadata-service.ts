@@ -13,23 +13,23 @@ import type { Metadata, DataSource } from './data-source.js';
 type Service = {
   readonly type: string;
   /** The path that is requested to check whether the service is available. */
-  readonly probe: string;
-  readonly userData: string;
+  readonly probePath: string;
+  readonly userDataPath: string;
   readonly headers?: Headers;
   /** Fetches the metadata. `read` requests a path relative to the root URL. */
   readonly metadata: (read: (path: string) => Promise<Buffer>) => Promise<Metadata>;
 };
 
 export function serviceSource(name: ServiceName, rootUrl: string, fetcher: Fetcher): DataSource {
-  const { type, probe, userData, headers = {}, metadata } = services[name];
+  const { type, probePath, userDataPath, headers = {}, metadata } = services[name];
   const root = rootUrl.endsWith('/') ? rootUrl : `${rootUrl}/`;
   const read = (path: string): Promise<Buffer> => fetcher.getOrEmpty(root + path, headers);
   return {
     type,
-    location: withoutPassword(root + userData),
+    location: withoutPassword(root + userDataPath),
     mayAppear: true,
-    checkAvailability: (signal) => fetcher.checkAvailability(root + probe, signal, headers),
-    userData: () => fetcher.getOrEmpty(root + userData, headers, limits.textBytes),
+    checkAvailability: (signal) => fetcher.checkAvailability(root + probePath, signal, headers),
+    userData: () => fetcher.getOrEmpty(root + userDataPath, headers, limits.textBytes),
     metadata: () => metadata(read),
   };
 }
@@ -40,8 +40,8 @@ const ec2MetadataPath = `${ec2Version}meta-data`;
 /** Amazon EC2 and compatible clouds. (coreos-cloudinit 1.9.3, datasource/metadata/ec2) */
 const ec2: Service = {
   type: 'ec2-metadata-service',
-  probe: ec2Version,
-  userData: `${ec2Version}user-data`,
+  probePath: ec2Version,
+  userDataPath: `${ec2Version}user-data`,
   async metadata(read) {
     const readLines = async (path: string): Promise<readonly string[]> => {
       const text = (await read(ec2MetadataPath + path)).toString('utf8').replaceAll('\r\n', '\n');
@@ -69,8 +69,8 @@ const gceInterfacePath = `${gceVersion}instance/network-interfaces/0/`;
 /** Google Compute Engine. (coreos-cloudinit 1.11, datasource/metadata/gce) */
 const gce: Service = {
   type: 'gce-metadata-service',
-  probe: gceVersion,
-  userData: `${gceVersion}instance/attributes/user-data`,
+  probePath: gceVersion,
+  userDataPath: `${gceVersion}instance/attributes/user-data`,
   headers: { 'Metadata-Flavor': 'Google' },
   async metadata(read) {
     const readText = async (path: string): Promise<string> => (await read(path)).toString('utf8');
@@ -92,8 +92,8 @@ const digitaloceanVersion = 'metadata/v1';
 /** DigitalOcean. (coreos-cloudinit 1.9.3, datasource/metadata/digitalocean) */
 const digitalocean: Service = {
   type: 'digitalocean-metadata-service',
-  probe: digitaloceanVersion,
-  userData: `${digitaloceanVersion}/user-data`,
+  probePath: digitaloceanVersion,
+  userDataPath: `${digitaloceanVersion}/user-data`,
   async metadata(read) {
     const bytes = await read(`${digitaloceanVersion}.json`);
     if (bytes.length === 0) return emptyMetadata;
@@ -117,8 +117,8 @@ const digitalocean: Service = {
 /** Packet, later Equinix Metal. (coreos-cloudinit 1.9.3, datasource/metadata/packet) */
 const packet: Service = {
   type: 'packet-metadata-service',
-  probe: '',
-  userData: 'userdata',
+  probePath: '',
+  userDataPath: 'userdata',
   async metadata(read) {
     const bytes = await read('metadata');
     if (bytes.length === 0) return emptyMetadata;

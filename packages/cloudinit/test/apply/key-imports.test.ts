@@ -25,12 +25,12 @@ describe('SSH key imports', () => {
       dir.path,
       'user-data',
       '#cloud-config\nusers:\n' +
-        `  - {name: one, coreos-ssh-import-github: ann, coreos-ssh-import-url: "${service.root}team.json"}\n` +
+        `  - {name: one, coreos-ssh-import-github: ann, coreos-ssh-import-url: "${service.baseUrl}team.json"}\n` +
         '  - {name: two, ssh-authorized-keys: [own], coreos-ssh-import-github-users: [b/b, cid, gone, ann]}\n' +
         'hostname: h\n',
     );
     const root = join(dir.path, 'root');
-    const machine = { ...fakeMachine('/nonexistent'), githubApi: service.root };
+    const machine = { ...fakeMachine('/nonexistent'), githubApi: service.baseUrl };
 
     const { code, stderr } = await runProgram([`-from-file=${file}`, `-root=${root}`], {}, machine);
 
@@ -64,7 +64,7 @@ describe('SSH key imports', () => {
       '/team.json': keyListJson('team'),
       '/none.json': '{}',
     });
-    const { host } = new URL(service.root);
+    const { host } = new URL(service.baseUrl);
     const userEntry = (name: string): string =>
       `  - {name: ${name}, coreos-ssh-import-url: "http://ann:geh@eim@${host}/${name}.json"}\n`;
     const body = `users:\n${userEntry('team')}${userEntry('none')}`;
@@ -91,7 +91,7 @@ describe('SSH key imports', () => {
       'user-data',
       '#cloud-config\nusers: [{name: a, groups: [nope], coreos-ssh-import-github: ann}]\n',
     );
-    const machine = { ...fakeMachine('/nonexistent'), githubApi: service.root };
+    const machine = { ...fakeMachine('/nonexistent'), githubApi: service.baseUrl };
 
     await runProgram([`-from-file=${file}`, `-root=${dir.path}/root`], {}, machine);
 

@@ -47,7 +47,7 @@ async function apply(
   return { commands, inputs, report, error, logLines };
 }
 
-const configStarting = (unit: string): string =>
+const configThatStarts = (unit: string): string =>
   `coreos: {units: [{name: ${unit}, command: start}]}\n`;
 
 describe('hostname', () => {
@@ -143,7 +143,7 @@ describe('units', () => {
     [5, 'Failed to start a.service: Unit a.service not found.\n'],
     [1, 'Failed to start a.service: Unit a.service is masked.\n'],
   ])('aborts if systemd cannot queue the start job (exit code %d)', async (code, output) => {
-    const { error } = await apply(configStarting('a.service'), {
+    const { error } = await apply(configThatStarts('a.service'), {
       'systemctl start': { code, output },
     });
 

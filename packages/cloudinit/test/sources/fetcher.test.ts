@@ -13,36 +13,40 @@ function createFetcher() {
   const clock = new AutoAdvanceClock();
   const logLines: string[] = [];
   const log = (line: string): void => void logLines.push(line);
-  return { clock, logLines, http: new Fetcher({ clock, log, environment: {}, fetchAttempts: 15 }) };
+  return {
+    clock,
+    logLines,
+    fetcher: new Fetcher({ clock, log, environment: {}, fetchAttempts: 15 }),
+  };
 }
 
 describe('Fetcher', () => {
   it('retries server errors with exponential backoff', async () => {
     const responses = [500, 503, 'there'];
     await using service = await startLocalService(() => responses.shift());
-    const { clock, logLines, http } = createFetcher();
+    const { clock, logLines, fetcher } = createFetcher();
 
-    expect((await http.get(`${service.root}x`)).toString()).toBe('there');
+    expect((await fetcher.get(`${service.baseUrl}x`)).toString()).toBe('there');
 
     expect(clock.sleeps).toEqual([100, 200]);
     expect(logLines).toEqual([
-      `Fetching data from ${service.root}x. Attempt #1`,
+      `Fetching data from ${service.baseUrl}x. Attempt #1`,
       'Server error. HTTP status code: 500',
       'Sleeping for 100ms...',
-      `Fetching data from ${service.root}x. Attempt #2`,
+      `Fetching data from ${service.baseUrl}x. Attempt #2`,
       'Server error. HTTP status code: 503',
       'Sleeping for 200ms...',
-      `Fetching data from ${service.root}x. Attempt #3`,
+      `Fetching data from ${service.baseUrl}x. Attempt #3`,
     ]);
   });
 
   it('gives up after 15 attempts, with delays of at most five seconds', async () => {
     await using service = await startLocalService(() => 500);
-    const { clock, http } = createFetcher();
+    const { clock, fetcher } = createFetcher();
 
-    await expect(http.get(service.root)).rejects.toMatchObject({
+    await expect(fetcher.get(service.baseUrl)).rejects.toMatchObject({
       code: 'E_FETCH',
-      message: `Unable to fetch data. Maximum retries reached: 15 (${service.root})`,
+      message: `Unable to fetch data. Maximum retries reached: 15 (${service.baseUrl})`,
     });
 
     expect(service.requestedPaths).toHaveLength(15);
@@ -51,9 +55,9 @@ describe('Fetcher', () => {
 
   it('does not retry a 404 response', async () => {
     await using service = await startLocalService({});
-    const { clock, http } = createFetcher();
+    const { clock, fetcher } = createFetcher();
 
-    await expect(http.get(service.root)).rejects.toMatchObject({
+    await expect(fetcher.get(service.baseUrl)).rejects.toMatchObject({
       code: 'E_NOT_FOUND',
       message: 'Not found. HTTP status code: 404',
     });
@@ -66,19 +70,19 @@ describe('Fetcher', () => {
     ['ftp://127.0.0.1/x', 'URL ftp://127.0.0.1/x does not have a valid HTTP scheme. Skipping.'],
     ['user-data', 'URL user-data does not have a valid HTTP scheme. Skipping.'],
   ])('rejects the URL %j without sending a request', async (url, message) => {
-    const { logLines, http } = createFetcher();
+    const { logLines, fetcher } = createFetcher();
 
-    await expect(http.get(url)).rejects.toMatchObject({ code: 'E_FETCH', message });
+    await expect(fetcher.get(url)).rejects.toMatchObject({ code: 'E_FETCH', message });
     expect(logLines).toEqual([]);
   });
 
   it('times out after ten seconds without a response', async () => {
     const server = createServer(() => undefined).listen(0, '127.0.0.1');
     await once(server, 'listening');
-    const { clock, http } = createFetcher();
+    const { clock, fetcher } = createFetcher();
     const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
 
-    const reason = http.checkAvailability(url, new AbortController().signal);
+    const reason = fetcher.checkAvailability(url, new AbortController().signal);
     await once(server, 'request');
     await clock.advance(10_000);
 
@@ -92,12 +96,12 @@ describe('Fetcher', () => {
     await using service = await startLocalService((_path, { headers }) =>
       headers.authorization === `Basic ${Buffer.from('me:secret').toString('base64')}` ? 'x' : 401,
     );
-    const { logLines, http } = createFetcher();
+    const { logLines, fetcher } = createFetcher();
 
-    await http.get(service.root.replace('//', '//me:secret@'));
+    await fetcher.get(service.baseUrl.replace('//', '//me:secret@'));
 
     expect(logLines).toEqual([
-      `Fetching data from ${service.root.replace('//', '//me@')}. Attempt #1`,
+      `Fetching data from ${service.baseUrl.replace('//', '//me@')}. Attempt #1`,
     ]);
   });
 });

@@ -160,7 +160,7 @@ ${Object.entries(properties)
 
   it('fetches the user-data from coreos.config.url', async () => {
     await using service = await startLocalService({ '/u?a=1&b=2': userData });
-    const url = `${service.root}u?a=1&amp;b=2`;
+    const url = `${service.baseUrl}u?a=1&amp;b=2`;
 
     const { code, tree } = await applyGuest({ 'coreos.config.url': url });
 
@@ -177,7 +177,7 @@ describe('kernel command line', () => {
     await using service = await startLocalService({ '/u': '#cloud-config\nhostname: net\n' });
 
     const { code, tree } = await applyOnMachine(
-      { 'proc/cmdline': `${line.replace('X', `${service.root}u`)}\n` },
+      { 'proc/cmdline': `${line.replace('X', `${service.baseUrl}u`)}\n` },
       '-from-proc-cmdline',
     );
 

@@ -14,7 +14,7 @@ const userData =
 async function applyFromService(flag: string, responses: Readonly<Record<string, CannedResponse>>) {
   using dir = temporaryDir();
   await using service = await startLocalService(responses);
-  const args = [`${flag}=${service.root}`, `-root=${dir.path}/root`];
+  const args = [`${flag}=${service.baseUrl}`, `-root=${dir.path}/root`];
   const result = await runProgram(args, { COREOS_PRIVATE_IPV4: '10.9.9.9' });
   return { ...result, tree: dumpTree(dir.path), requestedPaths: service.requestedPaths };
 }
@@ -87,7 +87,7 @@ describe('EC2', () => {
       [ec2Path('user-data')]: '#!/bin/sh\n',
     });
 
-    const { code } = await runProgram(['-validate', `-from-ec2-metadata=${service.root}`]);
+    const { code } = await runProgram(['-validate', `-from-ec2-metadata=${service.baseUrl}`]);
 
     expect(code).toBe(0);
     expect(service.requestedPaths).toEqual([ec2Path(''), ec2Path('user-data')]);
@@ -108,7 +108,7 @@ it('sends the Metadata-Flavor header that GCE requires', async () => {
     headers['metadata-flavor'] === 'Google' ? responses[path] : 403,
   );
 
-  const args = [`-from-gce-metadata=${service.root.slice(0, -1)}`, `-root=${dir.path}`];
+  const args = [`-from-gce-metadata=${service.baseUrl.slice(0, -1)}`, `-root=${dir.path}`];
   const { code } = await runProgram(args);
 
   expect(code).toBe(0);

@@ -9,7 +9,7 @@ export type CannedResponse = string | Buffer | number;
 
 export type LocalService = {
   /** The base URL, with a trailing slash. */
-  readonly root: string;
+  readonly baseUrl: string;
   /** The requested paths, in order. */
   readonly requestedPaths: readonly string[];
   [Symbol.asyncDispose](): Promise<void>;
@@ -34,7 +34,7 @@ export async function startLocalService(
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
   return {
-    root: `http://127.0.0.1:${port}/`,
+    baseUrl: `http://127.0.0.1:${port}/`,
     requestedPaths,
     async [Symbol.asyncDispose]() {
       server.closeAllConnections();

@@ -54,35 +54,36 @@ export class BothAccounts implements Disposable {
     // change that the other rejects. A fault between the two requests or a concurrent command can
     // still make them diverge.
     await primary.checkAccess();
-    const hasOther = await this.#checkOther();
+    const isOtherServed = await this.#checkOther();
     // Read the guest permissions now, because reading them requires credentials once auth is enabled.
-    const hasGuest = change.kind === 'enable' && (primary === this.#v2 || hasOther);
-    const guest = hasGuest ? await this.#v2.guestPermissions() : undefined;
-    const clashOutcome = hasOther ? await this.#checkNameClash(change) : undefined;
+    const needsGuestPermissions =
+      change.kind === 'enable' && (primary === this.#v2 || isOtherServed);
+    const guest = needsGuestPermissions ? await this.#v2.guestPermissions() : undefined;
+    const clashOutcome = isOtherServed ? await this.#checkNameClash(change) : undefined;
 
     let result: T | undefined;
     let conflict: { readonly error: unknown } | undefined;
     try {
       result = await request();
     } catch (error) {
-      if (hasOther && error instanceof ClientError && error.code === 'E_UNKNOWN_OUTCOME') {
+      if (isOtherServed && error instanceof ClientError && error.code === 'E_UNKNOWN_OUTCOME') {
         const state = `The ${other.api} API was not changed.`;
         throw commandError(`${error.message}\n${state} ${retryAdvice}`, error);
       }
-      if (!hasOther || !primary.isStateConflict(error)) throw error;
+      if (!isOtherServed || !primary.isStateConflict(error)) throw error;
       // v2 rejects a request if some of its roles or permissions are already in the requested
       // state. Keep that error, because scripts rely on it.
       if (primary === this.#v2 && (await this.#v2.isPartlyGranted(change))) throw error;
       conflict = { error };
     }
     const outcomes = new Map<Accounts, Outcome>();
-    if (hasOther) {
+    if (isOtherServed) {
       const isPrimaryChanged = conflict === undefined;
       outcomes.set(other, clashOutcome ?? (await this.#applyToOther(change, isPrimaryChanged)));
     }
     if (conflict !== undefined) {
       if (outcomes.get(other)?.changed !== true) throw conflict.error;
-      outcomes.set(primary, await primary.apply(await this.#remainingChange(change)));
+      outcomes.set(primary, await primary.apply(await this.#changeToMirror(change)));
     }
     if (change.kind === 'enable') this.#warnAboutUnprotectedKeys(outcomes, guest);
     else {
@@ -163,7 +164,7 @@ export class BothAccounts implements Disposable {
    * Returns `change` without any revocation that must not be mirrored. A v3 command revokes one key
    * range, but another range with the same v2 pattern may still grant the access.
    */
-  async #remainingChange(change: Change): Promise<Change> {
+  async #changeToMirror(change: Change): Promise<Change> {
     const isV3PermissionChange = change.kind === 'set permission' && this.#primary === this.#v3;
     return isV3PermissionChange ? this.#v3.preserveRemainingGrants(change) : change;
   }
@@ -189,7 +190,7 @@ export class BothAccounts implements Disposable {
   async #applyToOther(change: Change, isPrimaryChanged: boolean): Promise<Outcome> {
     const [primary, other] = [this.#primary, this.#other];
     try {
-      return await other.apply(await this.#remainingChange(change));
+      return await other.apply(await this.#changeToMirror(change));
     } catch (error) {
       const state = `The ${primary.api} API ${isPrimaryChanged ? 'has the change' : 'was not changed'}.`;
       const advice =

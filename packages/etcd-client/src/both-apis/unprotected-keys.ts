@@ -103,7 +103,7 @@ export function v3Warnings(
  * Returns warnings about the keys that stay unprotected if `auth enable` runs only in `api`. Call
  * it before that command, because reading the v2 roles requires credentials afterwards.
  */
-export async function openKeyWarnings(
+export async function unprotectedKeyWarnings(
   api: Api,
   clients: { readonly v2: EtcdClient; readonly v3: Etcd3Client | undefined },
   etcdctl: string,
@@ -124,8 +124,8 @@ export async function openKeyWarnings(
     return v3Warnings(disabledReason, launcher);
   };
   const warnings = await Promise.all([
-    checkV2().catch((error: unknown) => uncheckedWarnings('v2', error)),
-    checkV3().catch((error: unknown) => uncheckedWarnings('v3', error)),
+    checkV2().catch((error: unknown) => checkFailureWarnings('v2', error)),
+    checkV3().catch((error: unknown) => checkFailureWarnings('v3', error)),
   ]);
   return warnings.flat();
 }
@@ -134,7 +134,7 @@ export async function openKeyWarnings(
  * Returns a warning that `api` could not be checked for unprotected keys. There is none if `error`
  * shows that the API is not served or already requires a user.
  */
-function uncheckedWarnings(api: Api, error: unknown): readonly string[] {
+function checkFailureWarnings(api: Api, error: unknown): readonly string[] {
   if (isApiMissingError(error) || httpStatusOf(error) === 404) return [];
   if (isEtcd3Failure(error, failures.emptyUserName)) return [];
   return [`${api} keys may remain unprotected: could not check that API: ${errorText(error)}`];
@@ -167,4 +167,8 @@ function formatProtectCommands(commands: readonly string[]): string {
 export {
   /** @deprecated Use `createLauncher`. */
   createLauncher as launcherOf,
+};
+export {
+  /** @deprecated Use `unprotectedKeyWarnings`. */
+  unprotectedKeyWarnings as openKeyWarnings,
 };

@@ -107,17 +107,17 @@ export class V2Accounts implements Accounts {
 
   /** Whether some, but not all, of the roles or access types in `change` are already granted. */
   async isPartlyGranted(change: Change): Promise<boolean> {
-    let isGrantedByPart: readonly boolean[] = [];
+    let grantedFlags: readonly boolean[] = [];
     if ('roles' in change) {
       const roles = (await unlessMissing(this, this.rolesOf(change.user))) ?? [];
-      isGrantedByPart = change.roles.map((role) => roles.includes(role));
+      grantedFlags = change.roles.map((role) => roles.includes(role));
     } else if (change.kind === 'set permission' && change.read === change.write) {
       const grants = (await unlessMissing(this, this.grantsOf(change.role))) ?? [];
-      isGrantedByPart = accesses.map((access) =>
+      grantedFlags = accesses.map((access) =>
         grants.some((grant) => grant.access === access && grant.pattern === change.pattern),
       );
     }
-    return isGrantedByPart.includes(true) && isGrantedByPart.includes(false);
+    return grantedFlags.includes(true) && grantedFlags.includes(false);
   }
 
   guestPermissions(): Promise<Permissions> {

@@ -9,7 +9,7 @@ export function errorText(error: unknown): string {
   const { message } = error.details;
   if (typeof message === 'string') return message;
   if (error.code !== 'E_NO_ENDPOINT' || !('attempts' in error.details)) return error.message;
-  const [firstCause] = attemptsOf(error).flatMap(({ cause }) =>
+  const [firstCause] = failedAttempts(error).flatMap(({ cause }) =>
     typeof cause === 'string' ? [cause] : [],
   );
   return firstCause === undefined ? 'context deadline exceeded' : extractMessage(firstCause);
@@ -20,7 +20,7 @@ export function errorText(error: unknown): string {
  * if they would all repeat `errorText`. The original etcdctl does not print these reasons.
  */
 export function formatEndpointErrors(error: unknown): readonly string[] {
-  const reasons = attemptsOf(error).map(({ endpoint, cause }) => {
+  const reasons = failedAttempts(error).map(({ endpoint, cause }) => {
     return { endpoint, reason: extractMessage(errorMessage(cause)) };
   });
   const summary = errorText(error);
@@ -28,7 +28,7 @@ export function formatEndpointErrors(error: unknown): readonly string[] {
   return reasons.map(({ endpoint, reason }) => `${endpoint}: ${reason}`);
 }
 
-function attemptsOf(error: unknown): readonly Attempt[] {
+function failedAttempts(error: unknown): readonly Attempt[] {
   if (!(error instanceof ClientError)) return [];
   return (error.details['attempts'] ?? []) as readonly Attempt[];
 }

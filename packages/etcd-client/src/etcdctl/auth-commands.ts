@@ -5,18 +5,18 @@ import type { Permissions } from '../auth.js';
 import type { Change } from '../both-apis/accounts.js';
 import type { BothAccounts } from '../both-apis/both-accounts.js';
 import { unavailableText } from './unavailable.js';
-import { EtcdctlExit, otherApiOptions, rejectArgs, formatServerError } from './context.js';
+import { EtcdctlExitError, v3ClientOptions, rejectArgs, formatServerError } from './context.js';
 import type { CommandContext } from './context.js';
 import { splitUser } from '../command-line/connection.js';
 
 /** `bothApis` applies changes to the v2 and v3 APIs. It is undefined if ETCDCTL_API selects one API. */
-type AuthContext = CommandContext & { readonly both: BothAccounts | undefined };
+type AuthContext = CommandContext & { readonly bothApis: BothAccounts | undefined };
 
 export async function runAuth(baseContext: CommandContext): Promise<number> {
   const { command } = baseContext.parsed;
-  using both =
+  using bothApis =
     baseContext.mayUseBothApis === true ? await openBothAccounts(baseContext) : undefined;
-  const context = { ...baseContext, both };
+  const context = { ...baseContext, bothApis };
   try {
     if (command.startsWith('user ')) await runUser(context, command.slice('user '.length));
     else if (command.startsWith('role ')) await runRole(context, command.slice('role '.length));
@@ -25,20 +25,24 @@ export async function runAuth(baseContext: CommandContext): Promise<number> {
   } catch (error) {
     if (!(error instanceof ClientError)) throw error;
     if (error.code === 'E_NO_ENDPOINT') {
-      throw new EtcdctlExit(1, unavailableText(error).replace(/^Error: {2}/, ''));
+      throw new EtcdctlExitError(1, unavailableText(error).replace(/^Error: {2}/, ''));
     }
-    throw new EtcdctlExit(1, formatServerError(error));
+    throw new EtcdctlExitError(1, formatServerError(error));
   }
 }
 
 async function openBothAccounts(context: CommandContext): Promise<BothAccounts> {
   const { BothAccounts } = await import('../both-apis/both-accounts.js');
-  return new BothAccounts('v2', otherApiOptions(context), context);
+  return new BothAccounts('v2', v3ClientOptions(context), context);
 }
 
 /** Runs `request`, which applies the change to the v2 API, and also applies it to v3 if both APIs are in use. */
-function apply({ both }: AuthContext, change: Change, request: () => Promise<void>): Promise<void> {
-  return both === undefined ? request() : both.change(change, request);
+function apply(
+  { bothApis }: AuthContext,
+  change: Change,
+  request: () => Promise<void>,
+): Promise<void> {
+  return bothApis === undefined ? request() : bothApis.change(change, request);
 }
 
 async function runEnableOrDisable(context: AuthContext): Promise<void> {
@@ -50,12 +54,12 @@ async function runEnableOrDisable(context: AuthContext): Promise<void> {
 }
 
 async function runUser(context: AuthContext, command: string): Promise<void> {
-  const { both, client, parsed, stdout, callOptions } = context;
+  const { bothApis, client, parsed, stdout, callOptions } = context;
   const { auth } = client;
   if (command === 'list') {
     rejectArgs(parsed);
     const names =
-      (await both?.users()) ?? (await auth.users(callOptions())).map(({ name }) => name);
+      (await bothApis?.users()) ?? (await auth.users(callOptions())).map(({ name }) => name);
     for (const name of names) stdout(`${name}\n`);
     return;
   }
@@ -84,7 +88,7 @@ async function runUser(context: AuthContext, command: string): Promise<void> {
       return;
     }
     case 'get': {
-      const roles = (await both?.rolesOf(name)) ?? (await auth.user(name, callOptions())).roles;
+      const roles = (await bothApis?.rolesOf(name)) ?? (await auth.user(name, callOptions())).roles;
       // The original etcdctl prints one extra space per role. Keep this bug, because scripts have
       // come to expect it.
       stdout(`User: ${name}\nRoles: ${' '.repeat(roles.length)}${roles.join(' ')}\n`);
@@ -103,12 +107,12 @@ async function runUser(context: AuthContext, command: string): Promise<void> {
 }
 
 async function runRole(context: AuthContext, command: string): Promise<void> {
-  const { both, client, parsed, stdout, callOptions } = context;
+  const { bothApis, client, parsed, stdout, callOptions } = context;
   const { auth } = client;
   if (command === 'list') {
     rejectArgs(parsed);
     const names =
-      (await both?.roles()) ?? (await auth.roles(callOptions())).map(({ name }) => name);
+      (await bothApis?.roles()) ?? (await auth.roles(callOptions())).map(({ name }) => name);
     for (const name of names) stdout(`${name}\n`);
     return;
   }
@@ -142,7 +146,8 @@ async function runRole(context: AuthContext, command: string): Promise<void> {
       stdout(
         renderRole(
           role,
-          (await both?.permissionsOf(role)) ?? (await auth.role(role, callOptions())).permissions,
+          (await bothApis?.permissionsOf(role)) ??
+            (await auth.role(role, callOptions())).permissions,
         ),
       );
   }
@@ -180,7 +185,7 @@ function parseRolesFlag({ parsed }: CommandContext): readonly string[] {
   const values = parsed.flags.get('roles') ?? [];
   const roles = values.flatMap((value) => value.split(',')).filter((role) => role !== '');
   if (roles.length === 0) {
-    throw new EtcdctlExit(1, 'No roles specified; please use `--roles`\n');
+    throw new EtcdctlExitError(1, 'No roles specified; please use `--roles`\n');
   }
   return roles;
 }
@@ -190,14 +195,14 @@ function parsePermissionFlags({ parsed: { flags } }: CommandContext): {
   readonly write: readonly string[];
 } {
   const path = flags.get('path')?.[0] ?? '';
-  if (path === '') throw new EtcdctlExit(1, 'No path specified; please use `--path`\n');
+  if (path === '') throw new EtcdctlExitError(1, 'No path specified; please use `--path`\n');
   if (!path.startsWith('/')) {
-    throw new EtcdctlExit(1, `Not canonical path; please use \`--path=/${path}\`\n`);
+    throw new EtcdctlExitError(1, `Not canonical path; please use \`--path=/${path}\`\n`);
   }
   const accessFlags = ['read', 'write', 'readwrite'].filter((flag) => flags.has(flag));
   if (accessFlags.length !== 1) {
     const text = 'Please specify exactly one of --read, --write or --readwrite\n';
-    throw new EtcdctlExit(1, text);
+    throw new EtcdctlExitError(1, text);
   }
   const [kind] = accessFlags;
   return { read: kind === 'write' ? [] : [path], write: kind === 'read' ? [] : [path] };
@@ -205,7 +210,7 @@ function parsePermissionFlags({ parsed: { flags } }: CommandContext): {
 
 function requireSingleArg({ parsed }: CommandContext, usageMessage: string): string {
   const [arg, extra] = parsed.args;
-  if (arg === undefined || extra !== undefined) throw new EtcdctlExit(1, usageMessage);
+  if (arg === undefined || extra !== undefined) throw new EtcdctlExitError(1, usageMessage);
   return arg;
 }
 

@@ -9,7 +9,7 @@ export type Flag = {
    * Describes the flag's value, and is absent for a boolean flag. Help shows `text` as the
    * placeholder, and also shows `defaultValue`. `many` makes the flag repeatable.
    */
-  readonly value?: { readonly text: string; readonly fallback?: string; readonly many?: true };
+  readonly value?: { readonly text: string; readonly defaultValue?: string; readonly many?: true };
   readonly usage: string;
 };
 
@@ -22,7 +22,7 @@ export type Command = {
 };
 
 const value = { text: 'value' } as const;
-const number = { text: 'value', fallback: '0' } as const;
+const number = { text: 'value', defaultValue: '0' } as const;
 const values = { text: 'value', many: true } as const;
 
 function flag(names: string | readonly string[], usage: string, valueSpec?: Flag['value']): Flag {
@@ -43,7 +43,7 @@ export const globalFlags: readonly Flag[] = [
   flag('no-sync', "don't synchronize cluster information before sending request"),
   flag(['output', 'o'], 'output response in the given format (simple, `extended` or `json`)', {
     text: 'simple',
-    fallback: '"simple"',
+    defaultValue: '"simple"',
   }),
   flag(
     ['discovery-srv', 'D'],
@@ -58,7 +58,7 @@ export const globalFlags: readonly Flag[] = [
   flag('endpoint', 'DEPRECATED - "--endpoints" should be used instead', value),
   flag('endpoints', 'a comma-delimited list of machine addresses in the cluster', {
     text: 'value',
-    fallback: '"http://127.0.0.1:2379,http://127.0.0.1:4001"',
+    defaultValue: '"http://127.0.0.1:2379,http://127.0.0.1:4001"',
   }),
   flag('cert-file', 'identify HTTPS client using this SSL certificate file', value),
   flag('key-file', 'identify HTTPS client using this SSL key file', value),
@@ -68,10 +68,10 @@ export const globalFlags: readonly Flag[] = [
     'provide username[:password] and prompt if password is not supplied.',
     value,
   ),
-  flag('timeout', 'connection timeout per request', { text: 'value', fallback: '2s' }),
+  flag('timeout', 'connection timeout per request', { text: 'value', defaultValue: '2s' }),
   flag('total-timeout', 'timeout for the command execution (except watch)', {
     text: 'value',
-    fallback: '5s',
+    defaultValue: '5s',
   }),
   flag(['help', 'h'], 'show help'),
   flag(['version', 'v'], 'print the version'),
@@ -190,7 +190,7 @@ export const commands: Readonly<Record<string, Command>> = {
       flag('hidden', 'Hidden key spaces to import from snapshot', values),
       flag('c', 'Number of concurrent clients to import the data', {
         text: 'value',
-        fallback: '10',
+        defaultValue: '10',
       }),
     ],
   },

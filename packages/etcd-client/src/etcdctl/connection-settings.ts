@@ -7,7 +7,7 @@ import { discoverEndpoints } from '../command-line/connection.js';
 import type { Io } from '../command-line/io.js';
 import { defaultEndpoints, parseEndpointList } from '../endpoints.js';
 import type { ParsedCommandLine } from './flags.js';
-import { EtcdctlExit } from './context.js';
+import { EtcdctlExitError } from './context.js';
 
 type Environment = Io['environment'];
 
@@ -54,6 +54,6 @@ function readSetting(
   );
 }
 
-function exitError(text: string): EtcdctlExit {
-  return new EtcdctlExit(1, `${text}\n`);
+function exitError(text: string): EtcdctlExitError {
+  return new EtcdctlExitError(1, `${text}\n`);
 }

@@ -27,13 +27,13 @@ export type CommandContext = Io & {
 };
 
 /** Returns options for a v3 client that connects to the same members as the same user. */
-export function otherApiOptions(context: CommandContext): EtcdClientOptions {
+export function v3ClientOptions(context: CommandContext): EtcdClientOptions {
   const { client, connection, timeoutMs } = context;
   return { ...connection, endpoints: client.endpoints, timeoutMs };
 }
 
 /** Ends the command with `exitCode`. `text` is printed verbatim. */
-export class EtcdctlExit extends CodedError<'E_ETCDCTL_EXIT'> {
+export class EtcdctlExitError extends CodedError<'E_ETCDCTL_EXIT'> {
   readonly exitCode: number;
 
   constructor(exitCode: number, text: string) {
@@ -43,7 +43,7 @@ export class EtcdctlExit extends CodedError<'E_ETCDCTL_EXIT'> {
 }
 
 export function rejectArgs({ args }: ParsedCommandLine): void {
-  if (args.length > 0) throw new EtcdctlExit(1, 'No arguments accepted\n');
+  if (args.length > 0) throw new EtcdctlExitError(1, 'No arguments accepted\n');
 }
 
 /** Returns only the server's message, which is what the member and auth commands print on failure. */

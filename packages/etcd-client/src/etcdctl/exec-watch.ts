@@ -4,7 +4,7 @@ import { posix } from 'node:path';
 import type { KeyResponse } from '../responses.js';
 import { errorMessage } from '@corral/kit';
 import { readNumber } from './flags.js';
-import { EtcdctlExit } from './context.js';
+import { EtcdctlExitError } from './context.js';
 import type { CommandContext } from './context.js';
 
 /**
@@ -16,7 +16,7 @@ export async function runExecWatch(context: CommandContext): Promise<number> {
   const { parsed, client, signal } = context;
   const [key, ...program] = parsed.args;
   if (key === undefined || program.length === 0) {
-    throw new EtcdctlExit(1, 'Error:  key and command to exec required\n');
+    throw new EtcdctlExitError(1, 'Error:  key and command to exec required\n');
   }
   const recursive = parsed.flags.has('recursive');
   const afterIndex = readNumber(parsed, 'after-index');
@@ -37,7 +37,7 @@ export async function runExecWatch(context: CommandContext): Promise<number> {
         .runProgram(program, { variables: eventVariables(event), background: true })
         .catch((error: unknown) => {
           const text = `exec: "${program[0] ?? ''}": ${errorMessage(error)}\n`;
-          spawnFailure.abort(new EtcdctlExit(1, text));
+          spawnFailure.abort(new EtcdctlExitError(1, text));
         });
     }
   } catch (error) {

@@ -7,11 +7,11 @@ export const version = '2.3.8';
 
 /** The output of `etcdctl --help`. */
 export function globalHelp(): string {
-  const seen = new Set<string>();
+  const listedNames = new Set<string>();
   const rows = Object.entries(commands).flatMap(([name, { usage }]): [string, string][] => {
     const [first = name] = name.split(' ');
-    if (seen.has(first)) return [];
-    seen.add(first);
+    if (listedNames.has(first)) return [];
+    listedNames.add(first);
     return [[first, groups[first] ?? usage]];
   });
   rows.push(['help, h', 'Shows a list of commands or help for one command']);
@@ -55,6 +55,6 @@ function groupHelp(name: string, usage: string): string {
 function flagRow({ names, value, usage }: Flag): [string, string] {
   const argument = value === undefined ? '' : ` ${value.text}`;
   const forms = names.map((name) => `${name.length === 1 ? '-' : '--'}${name}${argument}`);
-  const fallback = value?.fallback === undefined ? '' : ` (default: ${value.fallback})`;
-  return [forms.join(', '), `${usage}${fallback}`];
+  const defaultText = value?.defaultValue === undefined ? '' : ` (default: ${value.defaultValue})`;
+  return [forms.join(', '), `${usage}${defaultText}`];
 }

@@ -5,7 +5,7 @@
 import { TooLargeError, decodeText, errorMessage, readLimited, systemClock } from '@corral/kit';
 import { parseJson } from '../responses.js';
 import { readNumber } from './flags.js';
-import { EtcdctlExit } from './context.js';
+import { EtcdctlExitError } from './context.js';
 import type { CommandContext } from './context.js';
 
 type SnapshotNode = {
@@ -35,7 +35,8 @@ export async function runImport(context: CommandContext): Promise<number> {
   const keys = [...walkKeys(root, '/', stderr)];
   for (const hidden of parsed.flags.get('hidden') ?? []) {
     const node = findNode(root, hidden);
-    if (node === undefined) throw new EtcdctlExit(4, `Error:  100: Key not found (${hidden})\n`);
+    if (node === undefined)
+      throw new EtcdctlExitError(4, `Error:  100: Key not found (${hidden})\n`);
     for (const key of walkKeys(node, hidden, stderr)) keys.push(key);
   }
   const pendingKeys = keys.values();
@@ -47,7 +48,7 @@ export async function runImport(context: CommandContext): Promise<number> {
       try {
         await client.keys.set(key, value, { ttl: isTtlShort ? ttlSecondsMin : ttl });
       } catch (error) {
-        throw new EtcdctlExit(1, `failed to copy key: ${errorMessage(error)}\n`);
+        throw new EtcdctlExitError(1, `failed to copy key: ${errorMessage(error)}\n`);
       }
     }
   };
@@ -69,8 +70,8 @@ async function readSnapshot(path: string): Promise<SnapshotNode> {
   return parseNode(root);
 }
 
-function importError(text: string): EtcdctlExit {
-  return new EtcdctlExit(1, `${text}\n`);
+function importError(text: string): EtcdctlExitError {
+  return new EtcdctlExitError(1, `${text}\n`);
 }
 
 function parseNode(json: object): SnapshotNode {

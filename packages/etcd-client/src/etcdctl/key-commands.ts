@@ -6,7 +6,7 @@ import { EtcdApiError, isEtcdError } from '../errors.js';
 import type { SetOptions } from '../keys.js';
 import { readNumber } from './flags.js';
 import { renderListing, renderResponse, renderSimple } from './output.js';
-import { EtcdctlExit } from './context.js';
+import { EtcdctlExitError } from './context.js';
 import type { CommandContext } from './context.js';
 
 export async function runKeyCommand(context: CommandContext): Promise<number> {
@@ -14,7 +14,7 @@ export async function runKeyCommand(context: CommandContext): Promise<number> {
   const { command, flags } = parsed;
   const key = (): string => {
     const [arg] = parsed.args;
-    if (arg === undefined) throw new EtcdctlExit(1, 'Error:  key required\n');
+    if (arg === undefined) throw new EtcdctlExitError(1, 'Error:  key required\n');
     return posix.join('/', arg);
   };
   const hasFlag = (name: string): boolean => flags.has(name);
@@ -35,7 +35,8 @@ export async function runKeyCommand(context: CommandContext): Promise<number> {
         throw error;
       });
       if (response === undefined) return 0;
-      if (response.node.dir) throw new EtcdctlExit(1, `${response.node.key}: is a directory\n`);
+      if (response.node.dir)
+        throw new EtcdctlExitError(1, `${response.node.key}: is a directory\n`);
       return print(context, response);
     }
     case 'set': {
@@ -86,7 +87,7 @@ export async function runKeyCommand(context: CommandContext): Promise<number> {
         ? watchBoth(context, key())
         : watch(context, key());
     default:
-      throw new EtcdctlExit(3, `No help topic for '${command}'\n`);
+      throw new EtcdctlExitError(3, `No help topic for '${command}'\n`);
   }
 }
 
@@ -191,6 +192,6 @@ async function readValue({ parsed, readInput }: CommandContext): Promise<string>
   const [, arg] = parsed.args;
   if (arg !== undefined) return arg;
   const value = await readInput();
-  if (value === '') throw new EtcdctlExit(1, 'Error:  value required\n');
+  if (value === '') throw new EtcdctlExitError(1, 'Error:  value required\n');
   return value;
 }

@@ -3,11 +3,11 @@ import { readRawEnv } from '@corral/kit';
 import { exitBySignal, createProcessIo } from '../command-line/process-io.js';
 import { StandardInput } from '../command-line/standard-input.js';
 
-const interrupted = new AbortController();
+const interruptController = new AbortController();
 let receivedSignal: NodeJS.Signals | undefined;
 const interrupt = (signal: NodeJS.Signals): void => {
   receivedSignal = signal;
-  interrupted.abort(new Error('interrupted'));
+  interruptController.abort(new Error('interrupted'));
 };
 process.once('SIGINT', interrupt);
 
@@ -33,7 +33,7 @@ const io = {
   },
   mayUseBothApis: selectedApi === undefined,
   environment: readRawEnv(),
-  signal: interrupted.signal,
+  signal: interruptController.signal,
 };
 
 const args =

@@ -6,7 +6,7 @@ import type { MemberInfo } from '../members.js';
 import { Connections } from '../connections.js';
 import type { HttpResult } from '../connections.js';
 import { unavailableReason } from './unavailable.js';
-import { EtcdctlExit, rejectArgs, formatServerError } from './context.js';
+import { EtcdctlExitError, rejectArgs, formatServerError } from './context.js';
 import type { CommandContext } from './context.js';
 
 const healthIntervalMs = 10_000;
@@ -22,7 +22,7 @@ export async function runMember(context: CommandContext): Promise<number> {
       case 'member add': {
         const [name, peerUrl, extra] = args;
         if (name === undefined || peerUrl === undefined || extra !== undefined) {
-          throw new EtcdctlExit(1, 'Provide a name and a single member peerURL\n');
+          throw new EtcdctlExitError(1, 'Provide a name and a single member peerURL\n');
         }
         const added = await client.members.add([peerUrl], callOptions());
         const members = await client.members.list(callOptions());
@@ -39,7 +39,7 @@ export async function runMember(context: CommandContext): Promise<number> {
       case 'member remove': {
         const [id, extra] = args;
         if (id === undefined || extra !== undefined) {
-          throw new EtcdctlExit(1, 'Provide a single member ID\n');
+          throw new EtcdctlExitError(1, 'Provide a single member ID\n');
         }
         await requireMember(context, id);
         await client.members.remove(id, callOptions());
@@ -51,19 +51,20 @@ export async function runMember(context: CommandContext): Promise<number> {
         if (id === undefined || urls === undefined || extra !== undefined) {
           const text =
             'Provide an ID and a list of comma separated peerURL (0xabcd http://example.com,http://example1.com)\n';
-          throw new EtcdctlExit(1, text);
+          throw new EtcdctlExitError(1, text);
         }
         await client.members.update(id, urls.split(','), callOptions());
         stdout(`Updated member with ID ${id} in cluster\n`);
         return 0;
       }
       default:
-        throw new EtcdctlExit(1, `No help topic for '${parsed.command}'\n`);
+        throw new EtcdctlExitError(1, `No help topic for '${parsed.command}'\n`);
     }
   } catch (error) {
     if (!(error instanceof ClientError)) throw error;
-    if (error.code === 'E_NO_ENDPOINT') throw new EtcdctlExit(1, `${unavailableReason(error)}\n`);
-    throw new EtcdctlExit(1, formatServerError(error));
+    if (error.code === 'E_NO_ENDPOINT')
+      throw new EtcdctlExitError(1, `${unavailableReason(error)}\n`);
+    throw new EtcdctlExitError(1, formatServerError(error));
   }
 }
 
@@ -76,7 +77,8 @@ async function listMembers({
   rejectArgs(parsed);
   const members = await client.members.list(callOptions());
   const leader = await client.members.leader(callOptions());
-  if (leader === undefined) throw new EtcdctlExit(1, 'Failed to get leader:  During election\n');
+  if (leader === undefined)
+    throw new EtcdctlExitError(1, 'Failed to get leader:  During election\n');
   for (const { id, name, peerUrls, clientUrls } of members) {
     const peers = `peerURLs=${peerUrls.join(',')}`;
     const details = `name=${name} ${peers} clientURLs=${clientUrls.join(',')} isLeader=${String(id === leader.id)}`;
@@ -97,7 +99,10 @@ async function requireMember({ client, callOptions }: CommandContext, id: string
         `\tetcdctl member remove ${memberWithName.id}\n` +
         'For more details, read the documentation at https://github.com/etcd-io/etcd/blob/master/' +
         'Documentation/runtime-configuration.md#remove-a-member\n\n';
-  throw new EtcdctlExit(1, `${hint}Couldn't find a member in the cluster with an ID of ${id}.\n`);
+  throw new EtcdctlExitError(
+    1,
+    `${hint}Couldn't find a member in the cluster with an ID of ${id}.\n`,
+  );
 }
 
 /** Exits with 0 if every member is healthy, and with 5 otherwise. */

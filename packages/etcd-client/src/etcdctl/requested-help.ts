@@ -1,6 +1,6 @@
 // Detects a request for help, which needs no cluster, and selects the help text.
 import { groups } from './command-table.js';
-import { EtcdctlExit } from './context.js';
+import { EtcdctlExitError } from './context.js';
 import type { ParsedCommandLine } from './flags.js';
 import { commandHelp, globalHelp } from './help.js';
 
@@ -32,6 +32,6 @@ export function requestedHelp({
   return flags.has('help') ? commandHelp(command) : undefined;
 }
 
-export function noSuchTopicError(command: string): EtcdctlExit {
-  return new EtcdctlExit(3, `No help topic for '${command.split(' ').at(-1) ?? ''}'\n`);
+export function noSuchTopicError(command: string): EtcdctlExitError {
+  return new EtcdctlExitError(3, `No help topic for '${command.split(' ').at(-1) ?? ''}'\n`);
 }

@@ -18,7 +18,7 @@ import { readEndpoints, readTls } from './connection-settings.js';
 import { runKeyCommand } from './key-commands.js';
 import { runClusterHealth, runMember } from './member-commands.js';
 
-import { EtcdctlExit } from './context.js';
+import { EtcdctlExitError } from './context.js';
 import type { CommandContext } from './context.js';
 import { isUnavailable, lacksV2, unavailableText } from './unavailable.js';
 import { noSuchTopicError, requestedHelp } from './requested-help.js';
@@ -27,7 +27,7 @@ import { noSuchTopicError, requestedHelp } from './requested-help.js';
  * Thrown if the initial endpoint sync finds that the cluster has no v2 API. The command itself has
  * sent nothing at that point.
  */
-class MissingV2Exit extends EtcdctlExit {}
+class MissingV2Error extends EtcdctlExitError {}
 
 /**
  * Runs one command line and returns the exit code. Calls `v3Fallback` instead if the cluster has no
@@ -41,7 +41,7 @@ export async function runEtcdctl(
   try {
     return await run(args, io);
   } catch (error) {
-    if (error instanceof MissingV2Exit && v3Fallback !== undefined) return v3Fallback();
+    if (error instanceof MissingV2Error && v3Fallback !== undefined) return v3Fallback();
     return reportError(error, io);
   }
 }
@@ -137,7 +137,7 @@ async function runBackup({ parsed, runProgram }: CommandContext): Promise<number
     return value === undefined ? [] : [`--${name}=${value}`];
   });
   const code = await runProgram([storeProgram, 'backup', ...flags], {}).catch((error: unknown) => {
-    throw new EtcdctlExit(1, `${formatStartError('back up', error)}\n`);
+    throw new EtcdctlExitError(1, `${formatStartError('back up', error)}\n`);
   });
   return code === 0 ? 0 : 1;
 }
@@ -159,7 +159,7 @@ async function sync(client: EtcdClient, trace: (text: string) => void): Promise<
   } catch (error) {
     if (!isUnavailable(error)) return;
     const text = unavailableText(error);
-    throw lacksV2(error) ? new MissingV2Exit(2, text) : new EtcdctlExit(2, text);
+    throw lacksV2(error) ? new MissingV2Error(2, text) : new EtcdctlExitError(2, text);
   }
   trace(`got endpoints(${client.endpoints.join(',')}) after sync\n`);
   client.addEndpoints(configuredEndpoints);
@@ -173,7 +173,7 @@ function reportError(error: unknown, io: Io): number {
     io.stderr(`${error.message}\n`);
     return 1;
   }
-  if (error instanceof EtcdctlExit) {
+  if (error instanceof EtcdctlExitError) {
     io.stderr(error.message);
     return error.exitCode;
   }

@@ -43,7 +43,7 @@ export function canFallBackToV3(args: readonly string[], environment: Io['enviro
 }
 
 /** Whether the command runs without a cluster, as help, version and the commands on local files do. */
-export function needsNoStore(args: readonly string[], api: Api): boolean {
+export function isOfflineCommand(args: readonly string[], api: Api): boolean {
   try {
     if (api === '2') {
       const parsed = parseCommandLine(args);
@@ -122,4 +122,8 @@ export {
   selectApi as apiOf,
   /** @deprecated Use `canFallBackToV3`. */
   canFallBackToV3 as servesForV3,
+};
+export {
+  /** @deprecated Use `isOfflineCommand`. */
+  isOfflineCommand as needsNoStore,
 };

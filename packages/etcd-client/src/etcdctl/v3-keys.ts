@@ -10,7 +10,7 @@ import { watchRenderers } from '../etcdctl3/commands/watch.js';
 import { Etcd3Caller } from '../v3/caller.js';
 import { isEtcd3Failure } from '../v3/errors.js';
 import { watchResponses } from '../v3/watch.js';
-import { EtcdctlExit, otherApiOptions } from './context.js';
+import { EtcdctlExitError, v3ClientOptions } from './context.js';
 import type { CommandContext } from './context.js';
 
 const accessFailures = [
@@ -40,7 +40,7 @@ export async function printFromV3(
     // Scripts written for v2 have no v3 credentials and look for the v2 error text, so print that too.
     const isDenied = accessFailures.some((failure) => isEtcd3Failure(error, failure));
     const v2Detail = isDenied ? `In the v2 API: ${v2Error.message} [${v2Error.index}]\n` : '';
-    throw new EtcdctlExit(4, `Error:  v3 API: ${errorText(error)}\n${v2Detail}`);
+    throw new EtcdctlExitError(4, `Error:  v3 API: ${errorText(error)}\n${v2Detail}`);
   }
 }
 
@@ -70,7 +70,7 @@ async function withV3<T>(
   signal: AbortSignal,
   use: (caller: Etcd3Caller) => Promise<T>,
 ): Promise<T | undefined> {
-  const options = otherApiOptions(context);
+  const options = v3ClientOptions(context);
   if (!(await reportsV3(options, signal))) return undefined;
   const caller = new Etcd3Caller(options);
   try {

@@ -12,14 +12,14 @@ import { commandFlags, lookUpCommand, commands, isOffline } from './cli/command-
 import type { CommandName } from './cli/command-table.js';
 import { readConnectionOptions, resolveEndpoints } from './cli/connection-settings.js';
 import { errorText, formatEndpointErrors } from '../command-line/error-text.js';
-import { Exit, exitCodes } from './cli/exit.js';
+import { ExitError, exitCodes } from './cli/exit.js';
 import type { Context } from './cli/context.js';
 import type { Io } from '../command-line/io.js';
 import { createDisplay } from './cli/display.js';
-import { runDowngrade } from './commands/downgrade.js';
+import { createDowngradeHandler } from './commands/downgrade.js';
 import * as endpoints from './commands/endpoint-commands.js';
 import { findCommand } from './cli/find-command.js';
-import { UsageExit, parseArgs } from './cli/flags.js';
+import { UsageError, parseArgs } from './cli/flags.js';
 import {
   conflictingVariable,
   helpFlag,
@@ -51,9 +51,9 @@ const handlers: Readonly<Record<CommandName, (context: Context) => Promise<void>
   compaction: keys.runCompaction,
   defrag: endpoints.runDefrag,
   del: keys.runDel,
-  'downgrade cancel': runDowngrade('cancel'),
-  'downgrade enable': runDowngrade('enable'),
-  'downgrade validate': runDowngrade('validate'),
+  'downgrade cancel': createDowngradeHandler('cancel'),
+  'downgrade enable': createDowngradeHandler('enable'),
+  'downgrade validate': createDowngradeHandler('validate'),
   elect: runElect,
   'endpoint hashkv': endpoints.runEndpointHashKv,
   'endpoint health': endpoints.runEndpointHealth,
@@ -110,11 +110,11 @@ export async function runEtcdctl3(argv: readonly string[], io: Io): Promise<numb
     return io.signal.aborted && !signalTerminatedCommands.has(name) ? interruptedCode : 0;
   } catch (error) {
     if (io.signal.aborted && !signalTerminatedCommands.has(name)) return interruptedCode;
-    if (io.signal.aborted && !(error instanceof Exit)) {
+    if (io.signal.aborted && !(error instanceof ExitError)) {
       io.stderr('Error: context canceled\n');
       return exitCodes.error;
     }
-    if (error instanceof UsageExit) io.stdout(`${name === '' ? globalHelp() : helpText(name)}\n`);
+    if (error instanceof UsageError) io.stdout(`${name === '' ? globalHelp() : helpText(name)}\n`);
     return reportError(error, io);
   }
 }
@@ -146,7 +146,7 @@ async function run(name: string, rest: readonly string[], io: Io): Promise<void>
     const advice = 'either unset environment variable or disable flag';
     const problem = `is shadowed by corresponding command-line flag (${advice})`;
     io.stderr(`conflicting environment variable "${conflict}" ${problem}\n`);
-    throw new Exit('error');
+    throw new ExitError('error');
   }
   const environment =
     io.mayUseBothApis === true ? applyV2Username(flags, io.environment) : io.environment;
@@ -164,7 +164,7 @@ async function run(name: string, rest: readonly string[], io: Io): Promise<void>
   };
   const urls = resolvedEndpoints.map(({ url }) => url);
   const usesBothApis = io.mayUseBothApis === true && /^(user|role|auth) /.test(name);
-  using both = usesBothApis
+  using bothApis = usesBothApis
     ? new BothAccounts('v3', { ...connection, endpoints: urls }, io)
     : undefined;
   const context: Context = {
@@ -175,7 +175,7 @@ async function run(name: string, rest: readonly string[], io: Io): Promise<void>
     mayChooseMember:
       isSetByCorral('ETCDCTL_ENDPOINTS', environment) &&
       flags.text('endpoints') === environment['ETCDCTL_ENDPOINTS'],
-    both,
+    bothApis,
     caller: createCaller(urls),
     callerForEndpoint: ({ url }) => createCaller([url]),
     callOptions: { signal: io.signal },
@@ -197,15 +197,15 @@ const v3Equivalents: ReadonlyMap<string, string> = new Map([
   ['backup', 'snapshot save'],
 ]);
 
-function unknownCommandError(arg: string): Exit {
+function unknownCommandError(arg: string): ExitError {
   const suggestion = v3Equivalents.get(arg) ?? nearestName(arg, Object.keys(commands));
   const hint = suggestion === undefined ? '' : `\n\nDid you mean this?\n\t${suggestion}\n`;
   const message = `unknown command "${arg}" for "etcdctl"`;
-  return new Exit('error', `${message}${hint}\nRun 'etcdctl --help' for usage.`);
+  return new ExitError('error', `${message}${hint}\nRun 'etcdctl --help' for usage.`);
 }
 
 function reportError(error: unknown, io: Io): number {
-  if (error instanceof Exit) {
+  if (error instanceof ExitError) {
     if (error.message !== '') io.stderr(`Error: ${error.message}\n`);
     return error.exitCode;
   }

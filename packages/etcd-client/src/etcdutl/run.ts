@@ -7,9 +7,9 @@ import { errorMessage, nearestName } from '@corral/kit';
 import type { Io } from '../command-line/io.js';
 import { createDisplay, fieldLine, tableRenderers } from '../etcdctl3/cli/display.js';
 import type { Display } from '../etcdctl3/cli/display.js';
-import { Exit, badArguments } from '../etcdctl3/cli/exit.js';
+import { ExitError, badArguments } from '../etcdctl3/cli/exit.js';
 import { findCommand } from '../etcdctl3/cli/find-command.js';
-import { UsageExit, requireSingleArg, parseArgs } from '../etcdctl3/cli/flags.js';
+import { UsageError, requireSingleArg, parseArgs } from '../etcdctl3/cli/flags.js';
 import type { Flags } from '../etcdctl3/cli/flags.js';
 import { helpFlag } from '../etcdctl3/cli/global-flags.js';
 import { formatSize } from '../etcdctl3/go-format/go-text.js';
@@ -45,12 +45,12 @@ export async function runEtcdutl(argv: readonly string[], io: Output): Promise<n
     return 0;
   } catch (error) {
     // An `ExitError` with an empty message means that the reason was already printed.
-    const reason = error instanceof Exit ? error.message : errorMessage(error);
+    const reason = error instanceof ExitError ? error.message : errorMessage(error);
     if (reason !== '') io.stderr(`Error: ${reason}\n`);
-    if (error instanceof UsageExit) {
+    if (error instanceof UsageError) {
       io.stderr(`${name === '' ? globalHelp(etcdutl) : helpText(name, etcdutl)}\n`);
     }
-    return error instanceof Exit ? error.exitCode : 1;
+    return error instanceof ExitError ? error.exitCode : 1;
   }
 }
 
@@ -73,11 +73,11 @@ async function run(name: string, rest: readonly string[], io: Output): Promise<v
   await handler({ ...display, io, flags, args });
 }
 
-function unknownCommandError(arg: string): Exit {
+function unknownCommandError(arg: string): ExitError {
   const suggestion = nearestName(arg, Object.keys(etcdutl.commands));
   const hint = suggestion === undefined ? '' : `\n\nDid you mean this?\n\t${suggestion}\n`;
   const message = `unknown command "${arg}" for "etcdutl"`;
-  return new Exit('error', `${message}${hint}\nRun 'etcdutl --help' for usage.`);
+  return new ExitError('error', `${message}${hint}\nRun 'etcdutl --help' for usage.`);
 }
 
 function runSnapshotStatus({ args, show }: Context): void {
@@ -116,8 +116,8 @@ function runHashKv({ args, flags, show }: Context): void {
 
 function runDefrag({ flags, io }: Context): void {
   const dir = requireFlag(flags, 'data-dir');
-  const fail = (reason: string): Exit =>
-    new Exit('error', `Failed to defragment etcd data[${dir}] (${reason})`);
+  const fail = (reason: string): ExitError =>
+    new ExitError('error', `Failed to defragment etcd data[${dir}] (${reason})`);
   const owner = detectDataOwner(dir);
   if (owner === 'etcd') throw fail(`it belongs to a real etcd: ${useRealEtcdutlAdvice}`);
   if (owner === undefined) throw fail(missingDatabaseMessage(dir));
@@ -138,13 +138,16 @@ function runMigrate({ flags }: Context): void {
     throw badArguments(`target version "${target}" not supported. Minimal "3.5"`);
   }
   const owner = detectDataOwner(dir);
-  if (owner === undefined) throw new Exit('error', missingDatabaseMessage(dir));
+  if (owner === undefined) throw new ExitError('error', missingDatabaseMessage(dir));
   if (owner === 'etcd') {
-    throw new Exit('error', `${dir} is the data directory of a real etcd: ${useRealEtcdutlAdvice}`);
+    throw new ExitError(
+      'error',
+      `${dir} is the data directory of a real etcd: ${useRealEtcdutlAdvice}`,
+    );
   }
   const advice =
     'To move its keys, save a snapshot and restore it with the etcdutl of the target version';
-  throw new Exit(
+  throw new ExitError(
     'error',
     `${dir} contains Corral data, which no version of etcd can read. ${advice}`,
   );
@@ -154,7 +157,7 @@ const useRealEtcdutlAdvice = 'use the etcdutl that came with that etcd';
 
 function requireFlag(flags: Flags, name: string): string {
   const value = flags.text(name);
-  if (value === '') throw new UsageExit('error', `required flag(s) "${name}" not set`);
+  if (value === '') throw new UsageError('error', `required flag(s) "${name}" not set`);
   return value;
 }
 

@@ -165,7 +165,7 @@ export class Etcd3Caller {
 
   /** Discards the token so that the next call logs in again. Returns false if the client has no credentials. */
   renewLogin(): boolean {
-    this.#login?.renew();
+    this.#login?.invalidate();
     return this.#login !== undefined;
   }
 
@@ -193,7 +193,7 @@ export class Etcd3Caller {
     const token = await login.token(signal, deadline - this.clock.now());
     const response = await sendWith(authorizationHeader(token));
     if (!isTokenRejected(response)) return response;
-    login.renew(token);
+    login.invalidate(token);
     return sendWith(authorizationHeader(await login.token(signal, deadline - this.clock.now())));
   }
 

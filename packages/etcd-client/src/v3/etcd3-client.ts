@@ -115,9 +115,9 @@ export class Etcd3Client implements AsyncDisposable {
   ): Promise<
     WithMetadata<{ readonly succeeded: boolean; readonly results: readonly OperationResult[] }>
   > {
-    const repeats = isReadOnly(transaction);
+    const isIdempotent = isReadOnly(transaction);
     const request = toTxnRequest(transaction);
-    const response = await this.#caller.call('txn', request, { ...options, repeats });
+    const response = await this.#caller.call('txn', request, { ...options, repeats: isIdempotent });
     const { succeeded, responses } = response;
     return withMetadata(response, { succeeded, results: responses.map(toOperationResult) });
   }

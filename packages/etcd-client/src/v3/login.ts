@@ -38,7 +38,7 @@ export class Login {
   }
 
   /** Makes the next call log in again, unless `rejectedToken` has already been replaced. */
-  renew(rejectedToken = this.#result?.token): void {
+  invalidate(rejectedToken = this.#result?.token): void {
     if (this.#result === undefined || this.#result.token !== rejectedToken) return;
     this.#result = undefined;
     this.#pending = undefined;

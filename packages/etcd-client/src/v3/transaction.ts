@@ -19,11 +19,11 @@ export type Condition = {
 
 export type Operation =
   | { readonly get: Range }
-  | (Change & { readonly put: Bytes; readonly value: Bytes; readonly lease?: bigint })
-  | (Change & { readonly delete: Range });
+  | (WriteOptions & { readonly put: Bytes; readonly value: Bytes; readonly lease?: bigint })
+  | (WriteOptions & { readonly delete: Range });
 
 /** Set `previous` to get the replaced or deleted key-value pairs in the result. */
-type Change = { readonly previous?: boolean };
+type WriteOptions = { readonly previous?: boolean };
 
 export type Transaction = {
   /** The conditions, which must all hold. An empty list always holds. */

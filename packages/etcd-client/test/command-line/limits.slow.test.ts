@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { longTimeouts } from '../support/etcdctl.js';
-import { ourEtcd, startServer } from '../support/servers.js';
+import { corralEtcd2, startServer } from '../support/servers.js';
 import type { RunningServer } from '../support/servers.js';
 
 const program = join(import.meta.dirname, '../../bin/etcdctl.js');
@@ -11,7 +11,7 @@ const inputTooLarge = 'standard input is larger than the limit of 32 MiB';
 const lineTooLarge = 'a line of standard input is larger than the limit of 32 MiB';
 
 let server: RunningServer;
-beforeAll(async () => (server = await startServer(ourEtcd)));
+beforeAll(async () => (server = await startServer(corralEtcd2)));
 afterAll(() => server.stop());
 
 it.each([

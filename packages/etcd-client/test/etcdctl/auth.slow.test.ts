@@ -2,10 +2,10 @@
 // improve on the original etcdctl. The behavior that both share is recorded in golden/auth.txt.
 import { once } from 'node:events';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { runOurs, startEtcdctl } from '../support/etcdctl.js';
+import { runCorralV2, startEtcdctl } from '../support/etcdctl.js';
 import type { RunResult } from '../support/etcdctl.js';
 import { fakeMember, sendJson } from '../support/fakes.js';
-import { ourEtcd, startServer } from '../support/servers.js';
+import { corralEtcd2, startServer } from '../support/servers.js';
 import type { RunningServer } from '../support/servers.js';
 
 describe('the password prompt', () => {
@@ -33,14 +33,14 @@ describe('improvements over the original etcdctl', () => {
   // On a busy machine, hashing a password exceeds etcdctl's default timeout of two seconds.
   const timeoutFlags = ['--timeout', '60s', '--total-timeout', '60s'];
   const run = (line: string, environment = {}): Promise<RunResult> =>
-    runOurs([...timeoutFlags, ...line.split(' ')], {
+    runCorralV2([...timeoutFlags, ...line.split(' ')], {
       endpoints: server.clientUrl,
       input: '',
       environment,
     });
 
   beforeAll(async () => {
-    server = await startServer(ourEtcd);
+    server = await startServer(corralEtcd2);
     for (const line of ['user add root:r', 'user add bob:pw', 'auth enable']) {
       const { code } = await run(line);
       if (code !== 0) throw new Error(`${line} failed`);

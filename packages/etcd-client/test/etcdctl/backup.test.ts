@@ -1,6 +1,6 @@
 // Tests the arguments that `backup` passes to the `etcd2` executable, and how it handles the result.
 import { expect, it } from 'vitest';
-import { runOurs } from '../support/etcdctl.js';
+import { runCorralV2 } from '../support/etcdctl.js';
 
 const unreachableUrl = 'http://127.0.0.1:1';
 
@@ -16,7 +16,7 @@ it.each<[readonly string[], readonly string[]]>([
 ])('delegates backup %j to etcd2 without contacting a member', async (args, expected) => {
   const invocations: unknown[] = [];
 
-  const result = await runOurs(['backup', ...args], {
+  const result = await runCorralV2(['backup', ...args], {
     endpoints: unreachableUrl,
     runProgram: (program, options) => {
       invocations.push([program, options]);
@@ -29,13 +29,13 @@ it.each<[readonly string[], readonly string[]]>([
 });
 
 it('exits with 1 when etcd2 fails', async () => {
-  const result = await runOurs(['backup'], { runProgram: () => Promise.resolve(2) });
+  const result = await runCorralV2(['backup'], { runProgram: () => Promise.resolve(2) });
 
   expect(result).toEqual({ stdout: '', stderr: '', code: 1 });
 });
 
 it('reports that etcd2 is missing', async () => {
-  const result = await runOurs(['backup'], {
+  const result = await runCorralV2(['backup'], {
     runProgram: () => Promise.reject(new Error('spawn etcd2 ENOENT')),
   });
 

@@ -3,7 +3,7 @@ import { appendFileSync, readFileSync } from 'node:fs';
 import { hasOpenssl } from '@corral/kit/testing';
 import type { IssueOptions } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
-import { runOurs } from '../support/etcdctl.js';
+import { runCorralV2 } from '../support/etcdctl.js';
 import { fakeTlsWithNewCa } from '../support/fakes.js';
 
 const serve = (certificateOptions: IssueOptions): ReturnType<typeof fakeTlsWithNewCa> =>
@@ -17,7 +17,7 @@ describe.runIf(hasOpenssl)('certificate verification', () => {
   it('rejects a SHA-1 server certificate from a trusted CA, and explains why', async () => {
     const { url: endpoints, ca } = await serve({ digest: 'sha1' });
 
-    const result = await runOurs(['--ca-file', ca, ...getArgs], { endpoints });
+    const result = await runCorralV2(['--ca-file', ca, ...getArgs], { endpoints });
 
     expect(result.stderr).toContain('too weak. The certificate is signed with SHA-1 or MD5.');
   });
@@ -26,7 +26,7 @@ describe.runIf(hasOpenssl)('certificate verification', () => {
     const { url: endpoints, ca, cert } = await serve({ digest: 'sha1' });
     appendFileSync(ca, readFileSync(cert));
 
-    const result = await runOurs(['--ca-file', ca, ...getArgs], { endpoints });
+    const result = await runCorralV2(['--ca-file', ca, ...getArgs], { endpoints });
 
     expect(result).toEqual({ stdout: 'here\n', stderr: '', code: 0 });
   });
@@ -34,7 +34,7 @@ describe.runIf(hasOpenssl)('certificate verification', () => {
   it("suggests --ca-file when the server's CA is unknown", async () => {
     const { url: endpoints } = await serve({});
 
-    const result = await runOurs(getArgs, { endpoints });
+    const result = await runCorralV2(getArgs, { endpoints });
 
     // OpenSSL's message depends on whether the server also sends its CA certificate.
     expect(result.stderr).toMatch(/certificate.*\. Pass its CA certificate with --ca-file/);
@@ -43,7 +43,7 @@ describe.runIf(hasOpenssl)('certificate verification', () => {
   it('rejects an expired server certificate, and explains why', async () => {
     const { url: endpoints, ca } = await serve({ days: 0 });
 
-    const result = await runOurs(['--ca-file', ca, ...getArgs], { endpoints });
+    const result = await runCorralV2(['--ca-file', ca, ...getArgs], { endpoints });
 
     expect(result.stderr).toContain('certificate has expired. The server needs a new certificate');
   });
@@ -52,7 +52,7 @@ describe.runIf(hasOpenssl)('certificate verification', () => {
     const { url: endpoints, ca, cert } = await serve({});
     const key = cert.replace(/crt$/, 'key');
 
-    const result = await runOurs(
+    const result = await runCorralV2(
       ['--cert-file', key, '--key-file', key, '--ca-file', ca, ...getArgs],
       {
         endpoints,

@@ -7,7 +7,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { createTestAuthority, hasOpenssl } from '@corral/kit/testing';
 import type { TestAuthority, CertFiles } from '@corral/kit/testing';
 import { fakeMember, fakeTls, sendJson, setResponse } from '../support/fakes.js';
-import { runOurs } from '../support/etcdctl.js';
+import { runCorralV2 } from '../support/etcdctl.js';
 
 type Records = Readonly<Record<string, readonly { name: string; port: number }[]>>;
 
@@ -33,7 +33,7 @@ describe('--discovery-srv', () => {
         '_etcd-client._tcp.herd.test': [{ name: hostname, port: Number(port) }],
       });
 
-      const result = await runOurs([...args, '--no-sync', 'get', '/a'], {
+      const result = await runCorralV2([...args, '--no-sync', 'get', '/a'], {
         environment,
         resolveSrv,
       });
@@ -48,7 +48,7 @@ describe('--discovery-srv', () => {
       '_etcd-client._tcp.herd.test': [{ name: '127.0.0.1.', port: 2 }],
     });
 
-    const result = await runOurs(['-D', 'herd.test', '--debug', '--no-sync', 'get', '/a'], {
+    const result = await runCorralV2(['-D', 'herd.test', '--debug', '--no-sync', 'get', '/a'], {
       resolveSrv,
     });
 
@@ -56,7 +56,7 @@ describe('--discovery-srv', () => {
   });
 
   it('exits with 1 and names both lookups when there are no records', async () => {
-    const result = await runOurs(['-D', 'herd.test', 'get', '/a'], {
+    const result = await runCorralV2(['-D', 'herd.test', 'get', '/a'], {
       resolveSrv: fakeResolver({}),
     });
 
@@ -96,15 +96,15 @@ describe.runIf(hasOpenssl)('--cert-file, --key-file and --ca-file', () => {
       ETCDCTL_CA_FILE: ca!.cert,
     };
 
-    const byFlag = await runOurs([...flags, '--no-sync', 'get', '/a'], { endpoints });
-    const byVariable = await runOurs(['--no-sync', 'get', '/a'], {
+    const byFlag = await runCorralV2([...flags, '--no-sync', 'get', '/a'], { endpoints });
+    const byVariable = await runCorralV2(['--no-sync', 'get', '/a'], {
       endpoints,
       environment: variables,
     });
-    const withoutCert = await runOurs(['--ca-file', ca!.cert, '--no-sync', 'get', '/a'], {
+    const withoutCert = await runCorralV2(['--ca-file', ca!.cert, '--no-sync', 'get', '/a'], {
       endpoints,
     });
-    const withoutCa = await runOurs(['--no-sync', 'get', '/a'], { endpoints });
+    const withoutCa = await runCorralV2(['--no-sync', 'get', '/a'], { endpoints });
 
     expect([byFlag.code, byVariable.code, withoutCert.code, withoutCa.code]).toEqual([0, 0, 4, 4]);
     expect(withoutCa.stderr).toContain('self-signed certificate in certificate chain');
@@ -134,7 +134,10 @@ describe.runIf(hasOpenssl)('--cert-file, --key-file and --ca-file', () => {
     async (args, environment, message) => {
       const member = await fakeMember((response) => sendJson(response, 200, setResponse));
 
-      const result = await runOurs([...args, 'get', '/a'], { endpoints: member.url, environment });
+      const result = await runCorralV2([...args, 'get', '/a'], {
+        endpoints: member.url,
+        environment,
+      });
 
       expect(result).toMatchObject({ code: 1, stdout: '' });
       expect(result.stderr).toContain(message);

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { describe, expect, it } from 'vitest';
 import { fakeMember, sendJson } from '../support/fakes.js';
 import type { FakeMember } from '../support/fakes.js';
-import { runOurs, startEtcdctl } from '../support/etcdctl.js';
+import { runCorralV2, startEtcdctl } from '../support/etcdctl.js';
 
 type Change = { readonly action: string; readonly key: string; readonly dir?: boolean };
 
@@ -41,7 +41,7 @@ async function execWatch(
 ): Promise<{ invocations: readonly Invocation[]; stderr: string; code: number }> {
   const controller = new AbortController();
   const invocations: Invocation[] = [];
-  const { stderr, code } = await runOurs(args, {
+  const { stderr, code } = await runCorralV2(args, {
     endpoints: member.url,
     signal: controller.signal,
     runProgram: (program, { variables, background }) => {
@@ -112,7 +112,7 @@ describe('exec-watch', () => {
     async (args) => {
       const member = await memberWithHistory([]);
 
-      const result = await runOurs(args, { endpoints: member.url });
+      const result = await runCorralV2(args, { endpoints: member.url });
 
       expect(result).toEqual({
         stdout: '',
@@ -125,7 +125,7 @@ describe('exec-watch', () => {
   it('exits with 1 when the program cannot be started', async () => {
     const member = await memberWithHistory(changes);
 
-    const result = await runOurs(['exec-watch', '/a', '--', 'no-such-program'], {
+    const result = await runCorralV2(['exec-watch', '/a', '--', 'no-such-program'], {
       endpoints: member.url,
       runProgram: () => Promise.reject(new Error('spawn no-such-program ENOENT')),
     });
@@ -147,7 +147,7 @@ describe('exec-watch', () => {
     });
 
     const args = ['exec-watch', '--after-index', '1', '/a', '--', 'x'];
-    const result = await runOurs(args, { endpoints: member.url });
+    const result = await runCorralV2(args, { endpoints: member.url });
 
     expect([result.code, result.stderr]).toEqual([
       4,

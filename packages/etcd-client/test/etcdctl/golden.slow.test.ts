@@ -11,19 +11,25 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { runOurs, runOursOnBothApis, runReal } from '../support/etcdctl.js';
+import { runCorralV2, runCorralDualApi, runRealV2 } from '../support/etcdctl.js';
 import type { RunResult } from '../support/etcdctl.js';
 import { readGoldens, writeGoldens } from '../support/golden-file.js';
 import type { Golden } from '../support/golden-file.js';
-import { areInstalled, ourEtcd, realEtcd, realEtcdctl, startServer } from '../support/servers.js';
+import {
+  areInstalled,
+  corralEtcd2,
+  realEtcd,
+  realEtcdctl,
+  startServer,
+} from '../support/servers.js';
 import type { RunningServer } from '../support/servers.js';
 
 const goldenDir = join(import.meta.dirname, 'golden');
 const isUpdating = process.env['UPDATE_GOLDENS'] === '1';
-const etcdctlFound = areInstalled(realEtcdctl);
-const etcdFound = areInstalled(realEtcd);
+const hasRealEtcdctl = areInstalled(realEtcdctl);
+const hasRealEtcd = areInstalled(realEtcd);
 
-type Runner = typeof runOurs;
+type Runner = typeof runCorralV2;
 
 /** On a busy machine, etcdctl's default timeout of two seconds may be too short. */
 const timeoutFlags = ['--timeout', '60s', '--total-timeout', '60s'];
@@ -81,15 +87,15 @@ class IndexPlaceholders {
     if (this.#firstIndex === '') this.#firstIndex = await this.#currentIndex();
     if (!line.includes('REMOVED')) return line.replace('FIRST', this.#firstIndex);
     const options = { endpoints: this.#endpoints };
-    await runOurs(['set', '/made', 'again'], options);
+    await runCorralV2(['set', '/made', 'again'], options);
     const indexBeforeRemoval = await this.#currentIndex();
-    await runOurs(['rm', '/made'], options);
+    await runCorralV2(['rm', '/made'], options);
     return line.replace('REMOVED', indexBeforeRemoval);
   }
 
   async #currentIndex(): Promise<string> {
     const args = ['-o', 'json', 'set', '/marks', '1'];
-    const { stdout } = await runOurs(args, { endpoints: this.#endpoints });
+    const { stdout } = await runCorralV2(args, { endpoints: this.#endpoints });
     return String((JSON.parse(stdout) as { node: { modifiedIndex: number } }).node.modifiedIndex);
   }
 }
@@ -119,10 +125,10 @@ async function runLine(
 }
 
 const combinations: readonly (readonly [string, Runner, string, string, boolean])[] = [
-  ['our etcdctl', runOurs, 'our etcd2', ourEtcd, true],
-  ['our etcdctl', runOurs, 'etcd', realEtcd, etcdFound],
-  ['etcdctl', runReal, 'our etcd2', ourEtcd, etcdctlFound],
-  ['etcdctl', runReal, 'etcd', realEtcd, etcdctlFound && etcdFound],
+  ['our etcdctl', runCorralV2, 'our etcd2', corralEtcd2, true],
+  ['our etcdctl', runCorralV2, 'etcd', realEtcd, hasRealEtcd],
+  ['etcdctl', runRealV2, 'our etcd2', corralEtcd2, hasRealEtcdctl],
+  ['etcdctl', runRealV2, 'etcd', realEtcd, hasRealEtcdctl && hasRealEtcd],
 ];
 
 describe.each(readdirSync(goldenDir))('%s', (file) => {
@@ -131,9 +137,9 @@ describe.each(readdirSync(goldenDir))('%s', (file) => {
   const newRecordings: Golden[] = [];
 
   const selected = combinations.filter(([, run, , program, isInstalled]) => {
-    const isRecorder = run === runReal && program === realEtcd;
+    const isRecorder = run === runRealV2 && program === realEtcd;
     if (!isInstalled || isUpdating) return isInstalled && isRecorder;
-    return offline ? program === realEtcd || !etcdFound : !isRecorder;
+    return offline ? program === realEtcd || !hasRealEtcd : !isRecorder;
   });
   describe.each(selected)('%s', (_name, run, serverName, program) => {
     let server: RunningServer | undefined;
@@ -152,8 +158,8 @@ describe.each(readdirSync(goldenDir))('%s', (file) => {
         const result = await runLine(run, line, server, placeholders);
 
         if (isUpdating) newRecordings.push({ ...golden, recorded: result });
-        else if (run === runReal) expect(result).toEqual(golden.recorded);
-        else expect(result).toEqual(golden.ours?.result ?? golden.recorded);
+        else if (run === runRealV2) expect(result).toEqual(golden.recorded);
+        else expect(result).toEqual(golden.deviation?.result ?? golden.recorded);
       },
     );
   });
@@ -164,16 +170,16 @@ describe.each(readdirSync(goldenDir))('%s', (file) => {
 });
 
 describe('auth.txt with ETCDCTL_API unset', () => {
-  it.each([ourEtcd, ...(etcdFound ? [realEtcd] : [])])(
+  it.each([corralEtcd2, ...(hasRealEtcd ? [realEtcd] : [])])(
     'matches the v2 recordings on %s',
     async (program) => {
       const server = await startServer(program);
       onTestFinished(() => server.stop());
       const mismatches: string[] = [];
 
-      for (const { line, recorded, ours: ourResult } of readGoldens(join(goldenDir, 'auth.txt'))) {
-        const result = await runLine(runOursOnBothApis, line, server, undefined);
-        if (!isDeepStrictEqual(result, ourResult?.result ?? recorded)) mismatches.push(line);
+      for (const { line, recorded, deviation } of readGoldens(join(goldenDir, 'auth.txt'))) {
+        const result = await runLine(runCorralDualApi, line, server, undefined);
+        if (!isDeepStrictEqual(result, deviation?.result ?? recorded)) mismatches.push(line);
       }
 
       // `role add root` fails in the recording, because v2 always has that role. With both APIs it
@@ -186,8 +192,8 @@ describe('auth.txt with ETCDCTL_API unset', () => {
 it('has more than 180 recordings, and no declared deviation that equals its recording', () => {
   const goldens = readdirSync(goldenDir).flatMap((file) => readGoldens(join(goldenDir, file)));
 
-  const redundantOverrides = goldens.filter(({ recorded, ours: ourResult }) => {
-    return ourResult !== undefined && JSON.stringify(ourResult.result) === JSON.stringify(recorded);
+  const redundantOverrides = goldens.filter(({ recorded, deviation }) => {
+    return deviation !== undefined && JSON.stringify(deviation.result) === JSON.stringify(recorded);
   });
 
   expect(goldens.length).toBeGreaterThan(180);

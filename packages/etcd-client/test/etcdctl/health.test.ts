@@ -3,7 +3,7 @@ import { refusingUrl } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { fakeMember, sendJson } from '../support/fakes.js';
 import type { FakeMember } from '../support/fakes.js';
-import { runOurs } from '../support/etcdctl.js';
+import { runCorralV2 } from '../support/etcdctl.js';
 
 /** Starts member a1, which also responds at the client URL of member b2. `peerUrl` is b2's peer URL. */
 async function memberWithSharedUrl(peerUrl: string): Promise<FakeMember> {
@@ -24,7 +24,7 @@ async function memberWithSharedUrl(peerUrl: string): Promise<FakeMember> {
 it('reports a stopped member as unreachable when another one responds at its URL', async () => {
   const { url } = await memberWithSharedUrl(await refusingUrl());
 
-  const result = await runOurs(['cluster-health'], { endpoints: url });
+  const result = await runCorralV2(['cluster-health'], { endpoints: url });
 
   expect(result).toEqual({
     stdout:
@@ -39,7 +39,7 @@ it('reports a running member behind a shared address as healthy', async () => {
   const peer = await fakeMember((response) => sendJson(response, 200, { etcdserver: '2.3.8' }));
   const { url } = await memberWithSharedUrl(peer.url);
 
-  const result = await runOurs(['cluster-health'], { endpoints: url });
+  const result = await runCorralV2(['cluster-health'], { endpoints: url });
 
   expect([result.code, result.stdout]).toEqual([
     0,
@@ -51,7 +51,7 @@ it('does not treat a failed TLS handshake on the peer port as a dead member', as
   const peer = await fakeMember((response) => sendJson(response, 200, {}));
   const { url } = await memberWithSharedUrl(peer.url.replace('http:', 'https:'));
 
-  const result = await runOurs(['cluster-health'], { endpoints: url });
+  const result = await runCorralV2(['cluster-health'], { endpoints: url });
 
   expect([result.code, result.stdout]).toEqual([
     0,

@@ -3,7 +3,7 @@ import { truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { fakeMember, createTempDir, sendJson, setResponse } from '../support/fakes.js';
-import { runOurs } from '../support/etcdctl.js';
+import { runCorralV2 } from '../support/etcdctl.js';
 
 const goZeroTime = '0001-01-01T00:00:00Z';
 
@@ -33,7 +33,7 @@ async function runImport(
   const member = await fakeMember((response, { path: requestPath }) => {
     sendJson(response, 200, requestPath === '/v2/members' ? { members: [] } : setResponse);
   });
-  const { stderr, ...result } = await runOurs(['import', '--snap', path, ...flags], {
+  const { stderr, ...result } = await runCorralV2(['import', '--snap', path, ...flags], {
     endpoints: member.url,
   });
   const puts = member.requests.filter(({ method }) => method === 'PUT');
@@ -140,8 +140,8 @@ describe('import', () => {
   it('reports a missing --snap flag or snapshot file without contacting a member', async () => {
     const unreachable = { endpoints: 'http://127.0.0.1:1' };
 
-    const withoutFlag = await runOurs(['import'], unreachable);
-    const missingFile = await runOurs(['import', '--snap', '/nowhere/x.snap'], unreachable);
+    const withoutFlag = await runCorralV2(['import'], unreachable);
+    const missingFile = await runCorralV2(['import', '--snap', '/nowhere/x.snap'], unreachable);
 
     expect(withoutFlag).toEqual({
       stdout: '',
@@ -159,7 +159,9 @@ describe('import', () => {
         sendJson(response, 403, { errorCode: 102, message: 'Not a file', cause: '/a', index: 9 });
     });
 
-    const result = await runOurs(['import', '--snap', path, '-c', '1'], { endpoints: member.url });
+    const result = await runCorralV2(['import', '--snap', path, '-c', '1'], {
+      endpoints: member.url,
+    });
 
     expect([result.code, result.stderr.split('\n').at(-2)]).toEqual([
       1,

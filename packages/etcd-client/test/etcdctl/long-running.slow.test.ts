@@ -5,8 +5,8 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { poll, systemClock } from '@corral/kit';
-import { runOurs } from '../support/etcdctl.js';
-import { areInstalled, ourEtcd, realEtcdctl, startServer } from '../support/servers.js';
+import { runCorralV2 } from '../support/etcdctl.js';
+import { areInstalled, corralEtcd2, realEtcdctl, startServer } from '../support/servers.js';
 import type { RunningServer } from '../support/servers.js';
 
 const program = join(import.meta.dirname, '../../bin/etcdctl.js');
@@ -17,14 +17,14 @@ let server: RunningServer | undefined;
 let firstIndex = '';
 
 beforeAll(async () => {
-  server = await startServer(ourEtcd);
+  server = await startServer(corralEtcd2);
   const endpoints = server.clientUrl;
-  const { stdout } = await runOurs(['-o', 'json', 'set', '/before', '1'], { endpoints });
+  const { stdout } = await runCorralV2(['-o', 'json', 'set', '/before', '1'], { endpoints });
   firstIndex = String(
     (JSON.parse(stdout) as { node: { modifiedIndex: number } }).node.modifiedIndex,
   );
   const history = ['set /w/a 1', 'mkdir /w/dir', 'set /w/a 2', 'rm /w/a', 'mk /w/b 3'];
-  for (const line of history) await runOurs(line.split(' '), { endpoints });
+  for (const line of history) await runCorralV2(line.split(' '), { endpoints });
 });
 afterAll(() => server?.stop());
 

@@ -4,7 +4,7 @@ import { refusingUrl } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { fakeMember, fakeTcp, sendJson, setResponse } from '../support/fakes.js';
 import type { FakeMember } from '../support/fakes.js';
-import { runOurs, startEtcdctl } from '../support/etcdctl.js';
+import { runCorralV2, startEtcdctl } from '../support/etcdctl.js';
 
 type Member = {
   readonly id: string;
@@ -54,7 +54,7 @@ describe('endpoint selection', () => {
         .replace('BAD', badUrl);
     const variables = Object.entries(environment).map(([name, value]) => [name, substitute(value)]);
 
-    const result = await runOurs(args.map(substitute), {
+    const result = await runCorralV2(args.map(substitute), {
       environment: Object.fromEntries(variables) as Record<string, string>,
     });
 
@@ -65,8 +65,8 @@ describe('endpoint selection', () => {
     const advertised = await startFakeCluster(singleMember);
     const configured = await startFakeCluster(() => singleMember(advertised.url));
 
-    await runOurs(['get', '/a'], { endpoints: configured.url });
-    await runOurs(['--no-sync', 'get', '/b'], { endpoints: configured.url });
+    await runCorralV2(['get', '/a'], { endpoints: configured.url });
+    await runCorralV2(['--no-sync', 'get', '/b'], { endpoints: configured.url });
 
     expect(advertised.requests.map((request) => request.path)).toEqual(['/v2/keys/a']);
     expect(configured.requests.map((request) => request.path)).toEqual([
@@ -79,7 +79,7 @@ describe('endpoint selection', () => {
     const unreachableUrl = await refusingUrl();
     const configured = await startFakeCluster(() => singleMember(unreachableUrl));
 
-    const result = await runOurs(['get', '/a'], { endpoints: configured.url });
+    const result = await runCorralV2(['get', '/a'], { endpoints: configured.url });
 
     expect(result).toEqual({ stdout: '1\n', stderr: '', code: 0 });
   });
@@ -89,8 +89,8 @@ describe('endpoint selection', () => {
     const { port } = new URL(member.url);
     const environment = { CORRAL_DIAL: '0.0', ETCDCTL_ENDPOINTS: `http://127.0.0.1:${port}` };
 
-    const direct = await runOurs(['get', '/a'], { endpoints: `http://127.0.0.1:${port}` });
-    const relayed = await runOurs(['get', '/a'], {
+    const direct = await runCorralV2(['get', '/a'], { endpoints: `http://127.0.0.1:${port}` });
+    const relayed = await runCorralV2(['get', '/a'], {
       environment: { ...environment, CORRAL_DIAL: '0.9' },
     });
 
@@ -104,7 +104,7 @@ describe('endpoint selection', () => {
   it('fails after --total-timeout when the endpoint is frozen', async () => {
     const frozen = await fakeTcp(() => undefined);
     const run = (...args: string[]): Promise<unknown> =>
-      runOurs(['--total-timeout', '300ms', ...args], { endpoints: frozen.url });
+      runCorralV2(['--total-timeout', '300ms', ...args], { endpoints: frozen.url });
 
     const text = 'Error:  context deadline exceeded\n';
     expect(await run('get', '/a')).toEqual({ stdout: '', stderr: text, code: 2 });
@@ -117,9 +117,9 @@ describe('endpoint selection', () => {
     const args = ['--no-sync', '--timeout', '200ms', '--total-timeout', '60s'];
     const endpoints = `${frozen.url},${member.url}`;
 
-    const read = await runOurs([...args, 'get', '/a'], { endpoints });
-    const write = await runOurs([...args, 'set', '/a', '1'], { endpoints });
-    const timedOut = await runOurs([...args, 'get', '/a'], { endpoints: frozen.url });
+    const read = await runCorralV2([...args, 'get', '/a'], { endpoints });
+    const write = await runCorralV2([...args, 'set', '/a', '1'], { endpoints });
+    const timedOut = await runCorralV2([...args, 'get', '/a'], { endpoints: frozen.url });
 
     expect(read).toEqual({ stdout: '1\n', stderr: '', code: 0 });
     expect([write.code, write.stderr]).toEqual([4, expect.stringContaining('may or may not')]);
@@ -134,7 +134,7 @@ it('prints every request as an equivalent curl command with --debug', async () =
   const member = await startFakeCluster(singleMember);
   const deadUrl = await refusingUrl();
   const run = async (...args: string[]): Promise<string[]> => {
-    const { stderr } = await runOurs(['--debug', ...args], { endpoints: member.url });
+    const { stderr } = await runCorralV2(['--debug', ...args], { endpoints: member.url });
     return stderr.replaceAll(member.url, 'URL').replaceAll(deadUrl, 'GONE').trim().split('\n');
   };
   const syncLines = [
@@ -169,7 +169,7 @@ describe('writes', () => {
       else response.socket?.destroy();
     });
 
-    const result = await runOurs(['set', '/a', '1'], { endpoints: member.url });
+    const result = await runCorralV2(['set', '/a', '1'], { endpoints: member.url });
 
     expect([result.code, result.stdout]).toEqual([4, '']);
     expect(result.stderr).toContain('It may or may not have been applied');
@@ -205,7 +205,7 @@ describe('Raft errors', () => {
         });
     });
 
-    const result = await runOurs([command, '/a', '1'], { endpoints: member.url });
+    const result = await runCorralV2([command, '/a', '1'], { endpoints: member.url });
 
     expect([result.code, result.stdout]).toEqual([4, '']);
     expect(result.stderr).toContain(text);
@@ -225,7 +225,7 @@ describe('cluster-health', () => {
     const deadUrl = await refusingUrl();
     const member = await startFakeCluster(threeMembers(deadUrl, []), { health: true });
 
-    const result = await runOurs(['cluster-health'], { endpoints: member.url });
+    const result = await runCorralV2(['cluster-health'], { endpoints: member.url });
 
     const { host } = new URL(deadUrl);
     expect(result).toEqual({
@@ -243,7 +243,7 @@ describe('cluster-health', () => {
   it('reports the cluster as unavailable when no member is healthy', async () => {
     const member = await startFakeCluster(singleMember, { health: 'false' });
 
-    const result = await runOurs(['cluster-health'], { endpoints: member.url });
+    const result = await runCorralV2(['cluster-health'], { endpoints: member.url });
 
     expect(result).toEqual({
       code: 5,
@@ -255,7 +255,7 @@ describe('cluster-health', () => {
   it('stops on abort with --forever', async () => {
     const member = await startFakeCluster(singleMember);
     const controller = new AbortController();
-    const running = runOurs(['cluster-health', '--forever'], {
+    const running = runCorralV2(['cluster-health', '--forever'], {
       endpoints: member.url,
       signal: controller.signal,
     });
@@ -276,7 +276,7 @@ describe('member commands', () => {
   it('marks the leader and unstarted members in the list', async () => {
     const member = await startFakeCluster(twoMembers);
 
-    const result = await runOurs(['member', 'list'], { endpoints: member.url });
+    const result = await runCorralV2(['member', 'list'], { endpoints: member.url });
 
     expect(result.stdout).toBe(
       `a1: name=n1 peerURLs=http://p1 clientURLs=${member.url} isLeader=true\n` +
@@ -290,7 +290,7 @@ describe('member commands', () => {
       else sendJson(response, 200, { members: [] });
     });
 
-    const result = await runOurs(['member', 'list'], { endpoints: member.url });
+    const result = await runCorralV2(['member', 'list'], { endpoints: member.url });
 
     expect(result).toEqual({
       stdout: '',
@@ -302,7 +302,9 @@ describe('member commands', () => {
   it('prints the environment variables for starting an added member', async () => {
     const member = await startFakeCluster(twoMembers);
 
-    const result = await runOurs(['member', 'add', 'n2', 'http://p2'], { endpoints: member.url });
+    const result = await runCorralV2(['member', 'add', 'n2', 'http://p2'], {
+      endpoints: member.url,
+    });
 
     expect(result.stdout).toBe(
       'Added member named n2 with ID b2 to cluster\n\nETCD_NAME="n2"\n' +
@@ -314,7 +316,7 @@ describe('member commands', () => {
   it('removes and updates a member by ID, and suggests the ID when given a name', async () => {
     const member = await startFakeCluster(singleMember);
     const run = (...args: string[]): Promise<unknown> =>
-      runOurs(['member', ...args], { endpoints: member.url });
+      runCorralV2(['member', ...args], { endpoints: member.url });
 
     expect(await run('remove', 'a1')).toMatchObject({ stdout: 'Removed member a1 from cluster\n' });
     expect(await run('update', 'a1', 'http://x,http://y')).toMatchObject({
@@ -340,7 +342,7 @@ describe('member commands', () => {
       else sendJson(response, 409, { message: 'peerURL exists' });
     });
 
-    const result = await runOurs(['member', 'add', 'n', 'http://p'], { endpoints: member.url });
+    const result = await runCorralV2(['member', 'add', 'n', 'http://p'], { endpoints: member.url });
 
     expect(result).toEqual({ stdout: '', stderr: 'peerURL exists\n', code: 1 });
   });
@@ -381,13 +383,13 @@ describe('the etcdctl process', () => {
 });
 
 it('prints version 2.3.8, and prints help when no command is given', async () => {
-  expect((await runOurs(['--version'])).stdout).toBe('etcdctl version 2.3.8\n');
-  expect((await runOurs([])).stdout).toContain('cluster-health');
-  expect(await runOurs(['help'])).toEqual(await runOurs(['-h']));
+  expect((await runCorralV2(['--version'])).stdout).toBe('etcdctl version 2.3.8\n');
+  expect((await runCorralV2([])).stdout).toContain('cluster-health');
+  expect(await runCorralV2(['help'])).toEqual(await runCorralV2(['-h']));
 });
 
 it('exits with 3 on an unknown command, without printing an internal error code', async () => {
-  const result = await runOurs(['exec'], { endpoints: 'http://127.0.0.1:1' });
+  const result = await runCorralV2(['exec'], { endpoints: 'http://127.0.0.1:1' });
 
   expect(result).toEqual({ stdout: '', stderr: "No help topic for 'exec'\n", code: 3 });
 });

@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { selectApi } from '../../src/etcdctl/select-api.js';
-import { ourEtcd, ourNewerEtcd, startServer } from '../support/servers.js';
+import { corralEtcd2, corralEtcd3, startServer } from '../support/servers.js';
 import type { RunningServer } from '../support/servers.js';
 
 describe('API selection', () => {
@@ -80,7 +80,7 @@ describe('API selection', () => {
 describe('etcdctl against a server with both APIs', () => {
   let server: RunningServer;
   beforeAll(async () => {
-    server = await startServer(ourEtcd);
+    server = await startServer(corralEtcd2);
   });
   afterAll(() => server.stop());
 
@@ -113,7 +113,7 @@ describe('etcdctl against a server with both APIs', () => {
 describe('etcdctl against a server without the v2 API', () => {
   let server: RunningServer;
   beforeAll(async () => {
-    server = await startServer(ourNewerEtcd);
+    server = await startServer(corralEtcd3);
   });
   afterAll(() => server.stop());
 

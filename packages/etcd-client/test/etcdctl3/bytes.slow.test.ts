@@ -6,17 +6,17 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { runOursV3, longTimeouts } from '../support/etcdctl.js';
-import { areInstalled, ourEtcd, realEtcdctl, startServer } from '../support/servers.js';
+import { runCorralV3, longTimeouts } from '../support/etcdctl.js';
+import { areInstalled, corralEtcd2, realEtcdctl, startServer } from '../support/servers.js';
 import type { RunningServer } from '../support/servers.js';
 
-const ourEtcdctl = join(import.meta.dirname, '../../bin/etcdctl.js');
-const programs = [ourEtcdctl, ...(areInstalled(realEtcdctl) ? [realEtcdctl] : [])];
+const corralEtcdctl = join(import.meta.dirname, '../../bin/etcdctl.js');
+const programs = [corralEtcdctl, ...(areInstalled(realEtcdctl) ? [realEtcdctl] : [])];
 
 describe.each(programs)('%s', (program) => {
   let server: RunningServer;
   const dir = mkdtempSync(join(tmpdir(), 'corral-bytes-'));
-  beforeAll(async () => (server = await startServer(ourEtcd)));
+  beforeAll(async () => (server = await startServer(corralEtcd2)));
   afterAll(async () => {
     await server.stop();
     rmSync(dir, { recursive: true, force: true });
@@ -114,10 +114,10 @@ describe.each(programs)('%s', (program) => {
 });
 
 it('rejects a user name or password that is not valid UTF-8 instead of altering it', async () => {
-  const server = await startServer(ourEtcd);
+  const server = await startServer(corralEtcd2);
   try {
     for (const userSpec of ['u\udcff:p', 'u:p\udcff']) {
-      const { code, stderr } = await runOursV3(['user', 'add', userSpec], {
+      const { code, stderr } = await runCorralV3(['user', 'add', userSpec], {
         endpoints: server.clientUrl,
         environment: longTimeouts,
       });

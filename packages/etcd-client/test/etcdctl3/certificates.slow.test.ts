@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { issueCertificates, systemClock } from '@corral/kit';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { runOursV3, longTimeouts } from '../support/etcdctl.js';
+import { runCorralV3, longTimeouts } from '../support/etcdctl.js';
 import type { RunResult } from '../support/etcdctl.js';
-import { areInstalled, ourEtcd, realEtcd, startServer } from '../support/servers.js';
+import { areInstalled, corralEtcd2, realEtcd, startServer } from '../support/servers.js';
 import type { RunningServer } from '../support/servers.js';
 
 const dir = mkdtempSync(join(tmpdir(), 'etcdctl-certificates-'));
@@ -26,23 +26,26 @@ const files = {
   cert: writePem('server', server.cert),
   key: writePem('server-key', server.key),
 };
-const annPair = issueClient('ann');
+const annKeyPair = issueClient('ann');
 const tlsFlags = [
   `--cacert=${files.ca}`,
-  `--cert=${writePem('ann', annPair.cert)}`,
-  `--key=${writePem('ann-key', annPair.key)}`,
+  `--cert=${writePem('ann', annKeyPair.cert)}`,
+  `--key=${writePem('ann-key', annKeyPair.key)}`,
 ];
 
-describe.each(areInstalled(realEtcd) ? [ourEtcd, realEtcd] : [ourEtcd])(
+describe.each(areInstalled(realEtcd) ? [corralEtcd2, realEtcd] : [corralEtcd2])(
   'client certificates against %s',
   (program) => {
     let member: RunningServer;
-    const asAnn = (...args: readonly string[]): Promise<RunResult> =>
-      runOursV3([...tlsFlags, ...args], { endpoints: member.secureUrl, environment: longTimeouts });
+    const runAsAnn = (...args: readonly string[]): Promise<RunResult> =>
+      runCorralV3([...tlsFlags, ...args], {
+        endpoints: member.secureUrl,
+        environment: longTimeouts,
+      });
     beforeAll(async () => {
       member = await startServer(program, files);
       for (const line of ['user add root:root', 'user add ann:1', 'auth enable']) {
-        await runOursV3(line.split(' '), {
+        await runCorralV3(line.split(' '), {
           endpoints: member.clientUrl,
           environment: longTimeouts,
         });
@@ -51,8 +54,8 @@ describe.each(areInstalled(realEtcd) ? [ourEtcd, realEtcd] : [ourEtcd])(
     afterAll(() => member.stop());
 
     it("authenticates as --user if given, and otherwise as the certificate's user", async () => {
-      const put = await asAnn('--user=root:root', 'put', 'a', '1');
-      const denied = await asAnn('get', 'a');
+      const put = await runAsAnn('--user=root:root', 'put', 'a', '1');
+      const denied = await runAsAnn('get', 'a');
 
       expect(put).toEqual({ code: 0, stdout: 'OK\n', stderr: '' });
       expect(denied.stderr).toBe('Error: etcdserver: permission denied\n');

@@ -8,10 +8,16 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { RunResult } from '../support/etcdctl.js';
-import { runOursV3, runRealV3 } from '../support/etcdctl.js';
+import { runCorralV3, runRealV3 } from '../support/etcdctl.js';
 import { readGoldens, writeGoldens } from '../support/golden-file.js';
 import type { Golden } from '../support/golden-file.js';
-import { areInstalled, ourEtcd, realEtcd, realEtcdctl, startServer } from '../support/servers.js';
+import {
+  areInstalled,
+  corralEtcd2,
+  realEtcd,
+  realEtcdctl,
+  startServer,
+} from '../support/servers.js';
 import type { RunningServer } from '../support/servers.js';
 
 const goldenDir = join(import.meta.dirname, 'golden');
@@ -74,7 +80,7 @@ class Session {
   #lease = '0';
 
   async run(
-    run: typeof runOursV3,
+    run: typeof runCorralV3,
     line: string,
     server: RunningServer | undefined,
   ): Promise<RunResult> {
@@ -95,13 +101,13 @@ class Session {
   }
 }
 
-const etcdFound = areInstalled(realEtcd);
+const hasRealEtcd = areInstalled(realEtcd);
 
 describe.each(readdirSync(goldenDir))('%s', (file) => {
   const goldens = readGoldens(join(goldenDir, file));
   const isOffline = file === 'unreachable.txt';
-  const servers = isUpdating || (etcdFound && !isOffline) ? [realEtcd] : [];
-  if (!isUpdating) servers.unshift(ourEtcd);
+  const servers = isUpdating || (hasRealEtcd && !isOffline) ? [realEtcd] : [];
+  if (!isUpdating) servers.unshift(corralEtcd2);
   const newRecordings: Golden[] = [];
 
   describe.each(servers)('against %s', (program) => {
@@ -116,12 +122,12 @@ describe.each(readdirSync(goldenDir))('%s', (file) => {
       'etcdctl %s',
       async (line, golden) => {
         const worksOnEtcd34 =
-          !skippedOnEtcd34.has(line) && golden.ours?.reason !== needsEtcd36Reason;
+          !skippedOnEtcd34.has(line) && golden.deviation?.reason !== needsEtcd36Reason;
         if (!isUpdating && program === realEtcd && !worksOnEtcd34) return;
-        const result = await session.run(isUpdating ? runRealV3 : runOursV3, line, server);
+        const result = await session.run(isUpdating ? runRealV3 : runCorralV3, line, server);
 
         if (isUpdating) newRecordings.push({ ...golden, recorded: result });
-        else expect(result).toEqual(golden.ours?.result ?? golden.recorded);
+        else expect(result).toEqual(golden.deviation?.result ?? golden.recorded);
       },
     );
   });

@@ -4,11 +4,11 @@ import { once } from 'node:events';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { waitUntil } from '../support/clients.js';
 import { longTimeouts, startEtcdctl } from '../support/etcdctl.js';
-import { ourEtcd, startServer } from '../support/servers.js';
+import { corralEtcd2, startServer } from '../support/servers.js';
 import type { RunningServer } from '../support/servers.js';
 
 let server: RunningServer;
-beforeAll(async () => void (server = await startServer(ourEtcd)));
+beforeAll(async () => void (server = await startServer(corralEtcd2)));
 afterAll(() => server.stop());
 
 function startCommand(...args: readonly string[]) {

@@ -8,22 +8,22 @@ import { evaluatePerf } from '../../src/etcdctl3/commands/check-perf.js';
 import type { Io } from '../../src/command-line/io.js';
 import { runEtcdctl3 } from '../../src/etcdctl3/run.js';
 import type { RunResult } from '../support/etcdctl.js';
-import { runOursV3 } from '../support/etcdctl.js';
+import { runCorralV3 } from '../support/etcdctl.js';
 import { waitUntil } from '../support/clients.js';
 import { fakeMember, sendJson } from '../support/fakes.js';
-import { ourEtcd, startServer } from '../support/servers.js';
+import { corralEtcd2, startServer } from '../support/servers.js';
 import type { RunningServer } from '../support/servers.js';
 
 let server: RunningServer;
 const dir = mkdtempSync(join(tmpdir(), 'corral-etcdctl3-'));
-beforeAll(async () => (server = await startServer(ourEtcd)));
+beforeAll(async () => (server = await startServer(corralEtcd2)));
 afterAll(async () => {
   await server.stop();
   rmSync(dir, { recursive: true, force: true });
 });
 
 const etcdctl = (...args: readonly string[]): Promise<RunResult> =>
-  runOursV3(args, { endpoints: server.clientUrl });
+  runCorralV3(args, { endpoints: server.clientUrl });
 
 type RunningCommand = {
   readonly output: () => string;
@@ -36,7 +36,7 @@ function startCommand(
   args: readonly string[],
   { lines = [], runProgram }: { lines?: readonly string[]; runProgram?: Io['runProgram'] } = {},
 ): RunningCommand {
-  const interrupted = new AbortController();
+  const interruptController = new AbortController();
   let output = '';
   const io: Io = {
     stdout: (text) => void (output += Buffer.from(text as string).toString()),
@@ -49,11 +49,11 @@ function startCommand(
       await new Promise(() => undefined);
     },
     environment: { ETCDCTL_ENDPOINTS: server.clientUrl },
-    signal: interrupted.signal,
+    signal: interruptController.signal,
     runProgram: runProgram ?? (() => Promise.resolve(0)),
   };
   const exitCode = runEtcdctl3(args, io);
-  return { output: () => output, stop: () => interrupted.abort(), exitCode };
+  return { output: () => output, stop: () => interruptController.abort(), exitCode };
 }
 
 it('filters get results by create and mod revision', async () => {
@@ -151,7 +151,7 @@ describe('watch', () => {
       'ETCDCTL_WATCH_KEY is empty but got ETCDCTL_WATCH_RANGE_END="b"',
     ],
   ])('rejects %s with environment %o', async (args, environment, reason) => {
-    const result = await runOursV3(args, { endpoints: server.clientUrl, environment });
+    const result = await runCorralV3(args, { endpoints: server.clientUrl, environment });
 
     expect(result).toEqual({ stdout: '', stderr: `Error: ${reason}\n`, code: 128 });
   });
@@ -258,7 +258,7 @@ describe('snapshot', () => {
       if (path === '/v3/maintenance/snapshot') response.writeHead(200).flushHeaders();
     });
     const path = join(dir, 'cut.db');
-    const saved = await runOursV3(['snapshot', 'save', path], { endpoints: url });
+    const saved = await runCorralV3(['snapshot', 'save', path], { endpoints: url });
 
     expect(saved.code).toBe(5);
     expect(saved.stderr).toContain('stopped responding');
@@ -267,7 +267,7 @@ describe('snapshot', () => {
 
   it('rejects save with several endpoints, and status with a missing file', async () => {
     const twoEndpoints = `${server.clientUrl},${server.clientUrl}`;
-    const multiEndpointSave = await runOursV3(['snapshot', 'save', join(dir, 'x')], {
+    const multiEndpointSave = await runCorralV3(['snapshot', 'save', join(dir, 'x')], {
       endpoints: twoEndpoints,
     });
 
@@ -292,7 +292,7 @@ it('copies existing keys and later changes with make-mirror', async () => {
   // Deleting these keys at once yields more changes than fit into one transaction.
   for (const half of ['x', 'y']) {
     const puts = Array.from({ length: 65 }, (_, i) => `put from/a/${half}${i} 1\n`).join('');
-    await runOursV3(['txn'], { endpoints: server.clientUrl, input: `\n${puts}\n\n` });
+    await runCorralV3(['txn'], { endpoints: server.clientUrl, input: `\n${puts}\n\n` });
   }
   await etcdctl('put', 'from/b', '2');
   await etcdctl('del', '--prefix', 'from/a');
@@ -306,7 +306,7 @@ it('prints the encoded message with -w protobuf', async () => {
   await etcdctl('put', 'p', '1');
   const output: Buffer[] = [];
   const stdout: Io['stdout'] = (bytes) => void output.push(Buffer.from(bytes as string));
-  await runOursV3(['get', 'p', '-w', 'protobuf'], { endpoints: server.clientUrl, stdout });
+  await runCorralV3(['get', 'p', '-w', 'protobuf'], { endpoints: server.clientUrl, stdout });
 
   expect(rpcs.range.response.decode(Buffer.concat(output))).toMatchObject({
     kvs: [{ key: 'p', value: '1' }],
@@ -321,7 +321,7 @@ it('reports that a cluster does not serve the v3 API', async () => {
   });
   const { host, port } = new URL(v2OnlyMember.url);
   const endpoints = `${host},localhost:${port}`;
-  const result = await runOursV3(['put', 'a', '1'], { endpoints });
+  const result = await runCorralV3(['put', 'a', '1'], { endpoints });
 
   expect(result.code).toBe(1);
   expect(result.stderr).toMatch(

@@ -1,27 +1,27 @@
 // Tests input typed at a terminal: passwords, values, transactions and watches.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { runOurs, runOursV3, longTimeouts } from '../support/etcdctl.js';
-import { ourEtcd, startServer } from '../support/servers.js';
+import { runCorralV2, runCorralV3, longTimeouts } from '../support/etcdctl.js';
+import { corralEtcd2, startServer } from '../support/servers.js';
 import type { RunningServer } from '../support/servers.js';
-import { runInTerminal, hasTerminals } from '../support/terminal.js';
+import { runInTerminal, isTerminalAvailable } from '../support/terminal.js';
 import type { TerminalResult } from '../support/terminal.js';
 
 const [ctrlC, ctrlD, ctrlU, backspace] = ['\x03', '\x04', '\x15', '\x7f'];
 
-describe.runIf(hasTerminals())('etcdctl in a terminal', () => {
+describe.runIf(isTerminalAvailable())('etcdctl in a terminal', () => {
   let server: RunningServer;
-  const runAnonymously = (...args: string[]): ReturnType<typeof runOursV3> =>
-    runOursV3(args, { endpoints: server.clientUrl, environment: longTimeouts });
-  const etcdctl = (...args: string[]): ReturnType<typeof runOursV3> =>
+  const runAnonymously = (...args: string[]): ReturnType<typeof runCorralV3> =>
+    runCorralV3(args, { endpoints: server.clientUrl, environment: longTimeouts });
+  const etcdctl = (...args: string[]): ReturnType<typeof runCorralV3> =>
     runAnonymously('--user=root:r', ...args);
   beforeAll(async () => {
-    server = await startServer(ourEtcd);
+    server = await startServer(corralEtcd2);
     await runAnonymously('user', 'add', 'root:r');
     await runAnonymously('auth', 'enable');
   });
   afterAll(() => server.stop());
 
-  const runTyping = (
+  const runWithDialog = (
     line: string,
     dialog: readonly (readonly [string, string])[],
     api = '3',
@@ -75,7 +75,7 @@ describe.runIf(hasTerminals())('etcdctl in a terminal', () => {
     ],
   ])('accepts %s in user add', async (_, flag, dialog, expectedOutput, password) => {
     const line = `${asRoot} user add u ${flag}`.trim();
-    const added = await runTyping(line, dialog);
+    const added = await runWithDialog(line, dialog);
     const asUser = await runAnonymously('--user=u', `--password=${password}`, 'get', 'a');
     await etcdctl('user', 'delete', 'u');
 
@@ -88,7 +88,7 @@ describe.runIf(hasTerminals())('etcdctl in a terminal', () => {
     ['end of input', ctrlD, 128, 'Error: empty password\n'],
     ['Ctrl-C', `abc${ctrlC}`, 130, ''],
   ])('creates no user after %s', async (_, keys, code, expectedError) => {
-    const added = await runTyping(`${asRoot} user add none`, [['Password of none: ', keys]]);
+    const added = await runWithDialog(`${asRoot} user add none`, [['Password of none: ', keys]]);
 
     expect(added).toEqual({ output: `Password of none: \n${expectedError}`, code });
     expect((await etcdctl('user', 'list')).stdout).toBe('root\n');
@@ -96,10 +96,10 @@ describe.runIf(hasTerminals())('etcdctl in a terminal', () => {
 
   it('prompts for the passwords of user passwd and --user', async () => {
     await etcdctl('user', 'add', 'p:1');
-    const changed = await runTyping('--user=root user passwd p --interactive=false', [
+    const changed = await runWithDialog('--user=root user passwd p --interactive=false', [
       ['Password: ', 'r\r2\r'],
     ]);
-    const asUser = await runTyping('--user=p get a', [['Password: ', '2\r']]);
+    const asUser = await runWithDialog('--user=p get a', [['Password: ', '2\r']]);
     await etcdctl('user', 'delete', 'p');
 
     expect(changed).toEqual({ output: 'Password: \nPassword updated\n', code: 0 });
@@ -107,14 +107,14 @@ describe.runIf(hasTerminals())('etcdctl in a terminal', () => {
   });
 
   it('reads the value of put until Ctrl-D', async () => {
-    const put = await runTyping(`${asRoot} put v`, [['', `one\rtwo\r${ctrlD}`]]);
+    const put = await runWithDialog(`${asRoot} put v`, [['', `one\rtwo\r${ctrlD}`]]);
 
     expect(put.output).toContain('OK\n');
     expect((await etcdctl('get', 'v')).stdout).toBe('v\none\ntwo\n\n');
   });
 
   it('starts txn -i after a password prompt', async () => {
-    const result = await runTyping('--user=root txn -i', [
+    const result = await runWithDialog('--user=root txn -i', [
       ['Password: ', 'r\r'],
       ['compares:', '\r'],
       ['success requests', 'put t 1\r\r'],
@@ -136,7 +136,7 @@ describe.runIf(hasTerminals())('etcdctl in a terminal', () => {
       '\n^C',
     ],
   ])('exits %s on Ctrl-C', async (line, dialog, expectedOutput) => {
-    const result = await runTyping(`${asRoot} ${line}`, dialog);
+    const result = await runWithDialog(`${asRoot} ${line}`, dialog);
 
     expect(result).toEqual({
       output: expect.stringContaining(expectedOutput) as string,
@@ -145,7 +145,7 @@ describe.runIf(hasTerminals())('etcdctl in a terminal', () => {
   });
 
   it('prompts for a password in the v2 user add', async () => {
-    const added = await runTyping(
+    const added = await runWithDialog(
       '--total-timeout=60s --timeout=60s --username=root:r user add w',
       [['New password: ', ' a b \r']],
       '2',
@@ -154,7 +154,8 @@ describe.runIf(hasTerminals())('etcdctl in a terminal', () => {
 
     expect(added).toEqual({ output: 'New password: \nUser w created\n', code: 0 });
     expect(
-      (await runOurs(['--total-timeout=60s', '--username=root:r', 'user', 'list'], options)).stdout,
+      (await runCorralV2(['--total-timeout=60s', '--username=root:r', 'user', 'list'], options))
+        .stdout,
     ).toContain('w\n');
   });
 });

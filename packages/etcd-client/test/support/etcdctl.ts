@@ -29,17 +29,17 @@ export const longTimeouts = { ETCDCTL_COMMAND_TIMEOUT: '60s', ETCDCTL_DIAL_TIMEO
 export type Runner = (args: readonly string[], options?: RunOptions) => Promise<RunResult>;
 
 /** Runs Corral's v2 etcdctl in this process. */
-export const runOurs = inProcessRunner(runEtcdctl);
+export const runCorralV2 = inProcessRunner(runEtcdctl);
 /** Runs Corral's v2 etcdctl as if ETCDCTL_API were unset, and strips the warnings about the other API. */
-export const runOursOnBothApis: Runner = async (args, options) => {
+export const runCorralDualApi: Runner = async (args, options) => {
   const result = await inProcessRunner((argv, io) =>
     runEtcdctl(argv, { ...io, mayUseBothApis: true }),
   )(args, options);
   return { ...result, stderr: result.stderr.replace(/^Warning: .*\n( {2}.*\n)*/gm, '') };
 };
-export const runReal = realRunner('2');
+export const runRealV2 = realRunner('2');
 /** Runs Corral's v3 etcdctl in this process. */
-export const runOursV3 = inProcessRunner(runEtcdctl3);
+export const runCorralV3 = inProcessRunner(runEtcdctl3);
 export const runRealV3 = realRunner('3');
 
 /** Starts our etcdctl as a process with piped standard input and output. It is killed when the test ends. */

@@ -14,7 +14,7 @@ export type Golden = {
   readonly line: string;
   readonly recorded: RunResult;
   /** Set if Corral's etcdctl intentionally differs from the recorded result. */
-  readonly ours: { readonly reason: string; readonly result: RunResult } | undefined;
+  readonly deviation: { readonly reason: string; readonly result: RunResult } | undefined;
 };
 
 const emptyResult: RunResult = { stdout: '', stderr: '', code: 0 };
@@ -28,7 +28,7 @@ export function readGoldens(path: string): Golden[] {
     if (marker === '') continue;
     if (marker === '#') comments.push(rest);
     else if (marker === '$') {
-      goldens.push({ comments, line: rest, recorded: emptyResult, ours: undefined });
+      goldens.push({ comments, line: rest, recorded: emptyResult, deviation: undefined });
       comments = [];
     } else if (last === undefined)
       throw new Error(`${path}: "${text}" comes before the first command line`);
@@ -38,11 +38,14 @@ export function readGoldens(path: string): Golden[] {
 }
 
 function addLine(golden: Golden, marker: string, text: string, path: string): Golden {
-  const { ours, recorded } = golden;
-  if (marker === '~') return { ...golden, ours: { reason: text, result: emptyResult } };
-  if (ours === undefined)
+  const { deviation, recorded } = golden;
+  if (marker === '~') return { ...golden, deviation: { reason: text, result: emptyResult } };
+  if (deviation === undefined)
     return { ...golden, recorded: appendToResult(recorded, marker, text, path) };
-  return { ...golden, ours: { ...ours, result: appendToResult(ours.result, marker, text, path) } };
+  return {
+    ...golden,
+    deviation: { ...deviation, result: appendToResult(deviation.result, marker, text, path) },
+  };
 }
 
 function appendToResult(result: RunResult, marker: string, text: string, path: string): RunResult {
@@ -63,11 +66,13 @@ function appendToResult(result: RunResult, marker: string, text: string, path: s
 }
 
 export function writeGoldens(path: string, goldens: readonly Golden[]): void {
-  const blocks = goldens.map(({ comments, line, recorded, ours }) => [
+  const blocks = goldens.map(({ comments, line, recorded, deviation }) => [
     ...comments.map((comment) => `# ${comment}`),
     `$ ${line}`,
     ...renderResult(recorded),
-    ...(ours === undefined ? [] : [`~ ${ours.reason}`, ...renderResult(ours.result)]),
+    ...(deviation === undefined
+      ? []
+      : [`~ ${deviation.reason}`, ...renderResult(deviation.result)]),
   ]);
   writeFileSync(path, `${blocks.map((block) => block.join('\n')).join('\n\n')}\n`);
 }

@@ -11,9 +11,9 @@ import { Connections } from '../../src/connections.js';
 
 export const realEtcd = '/usr/bin/etcd';
 export const realEtcdctl = '/usr/bin/etcdctl';
-export const ourEtcd = join(import.meta.dirname, '../../../../node_modules/.bin/etcd2');
+export const corralEtcd2 = join(import.meta.dirname, '../../../../node_modules/.bin/etcd2');
 /** Corral's server in the mode that imitates etcd 3.6, which serves no v2 API. */
-export const ourNewerEtcd = join(ourEtcd, '../etcd');
+export const corralEtcd3 = join(corralEtcd2, '../etcd');
 
 /** Whether all `programs` exist. Logs the missing ones in one line. */
 export function areInstalled(...programs: readonly string[]): boolean {
@@ -57,13 +57,13 @@ export async function startServer(
   // itself.
   args.push('--heartbeat-interval', '10', '--election-timeout', '50');
   if (program === realEtcd) args.push('--enable-v2', '--unsafe-no-fsync');
-  else if (program !== ourNewerEtcd) args.push('--enable-v3');
+  else if (program !== corralEtcd3) args.push('--enable-v3');
   args.push(...flags);
   if (tls !== undefined) {
     args.push('--cert-file', tls.cert, '--key-file', tls.key);
     args.push('--client-cert-auth', '--trusted-ca-file', tls.ca);
   }
-  const lacksV2 = program === ourNewerEtcd || flags.includes('--enable-v2=false');
+  const lacksV2 = program === corralEtcd3 || flags.includes('--enable-v2=false');
   const child = spawn(program, args, { stdio: 'ignore', env: { PATH: process.env['PATH'] } });
   const exited = once(child, 'exit');
   const connections = new Connections();

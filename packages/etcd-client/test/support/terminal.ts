@@ -7,7 +7,7 @@ import { waitUntil } from './clients.js';
 
 const program = join(import.meta.dirname, '../../bin/etcdctl.js');
 
-export function hasTerminals(): boolean {
+export function isTerminalAvailable(): boolean {
   const { error, stdout } = spawnSync('script', ['--version'], { encoding: 'utf8' });
   const isAvailable = error === undefined && stdout.includes('util-linux');
   if (!isAvailable)

@@ -3,10 +3,10 @@ import { ManualClock } from '@corral/kit/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Etcd3Client } from '../../src/v3/index.js';
 import { waitUntil } from '../support/clients.js';
-import { areInstalled, ourEtcd, realEtcd, startServer } from '../support/servers.js';
+import { areInstalled, corralEtcd2, realEtcd, startServer } from '../support/servers.js';
 import type { RunningServer } from '../support/servers.js';
 
-const programs = [ourEtcd, ...(areInstalled(realEtcd) ? [realEtcd] : [])];
+const programs = [corralEtcd2, ...(areInstalled(realEtcd) ? [realEtcd] : [])];
 
 describe.each(programs)('Etcd3Client against %s', (program) => {
   let server: RunningServer;

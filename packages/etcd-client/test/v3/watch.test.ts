@@ -7,17 +7,17 @@ import { createV3Client } from '../support/clients.js';
 import { fakeMember, sendJson } from '../support/fakes.js';
 import type { FakeMember } from '../support/fakes.js';
 
-const fallSilent = (): void => undefined;
+const stopResponding = (): void => undefined;
 
 /**
  * Starts a member whose key `a` changes at every revision from 11 on. Each watch receives `count`
  * events, and is then passed to `fail`.
  */
-function watchableMember(
+function startMember(
   count: number,
   fail?: (response: ServerResponse) => void,
 ): Promise<FakeMember> {
-  const isSilent = fail === fallSilent;
+  const isSilent = fail === stopResponding;
   return fakeMember((response, { path, body }) => {
     if (path === '/v3/kv/range') sendJson(response, 200, { header: { revision: '10' } });
     if (path === '/v3/maintenance/status' && !isSilent) sendJson(response, 200, {});
@@ -51,9 +51,9 @@ describe('watch failover', () => {
     ['dies', (response) => void response.write(' ', () => response.socket?.destroy())],
     ['ends the stream', (response) => void response.end()],
     ['has no leader', (response) => void response.end(writeJsonStreamFailure(failures.noLeader))],
-    ['falls silent', fallSilent],
+    ['falls silent', stopResponding],
   ])('resumes on another member without a gap when the first %s', async (_, fail) => {
-    const [first, second] = [await watchableMember(2, fail), await watchableMember(2)];
+    const [first, second] = [await startMember(2, fail), await startMember(2)];
 
     expect(await collectRevisions([first.url, second.url], 4)).toEqual([11, 12, 13, 14]);
     expect(first.requests.filter(({ path }) => path === '/v3/watch')).toHaveLength(1);
@@ -72,7 +72,7 @@ it("fails a watch with the cluster's error when its revision has been compacted"
 });
 
 it('ends a watch when its client closes', async () => {
-  const { url } = await watchableMember(1);
+  const { url } = await startMember(1);
   const etcd = createV3Client([url]);
   const watch = etcd.watch('a');
   await watch.next();
@@ -96,7 +96,7 @@ it('starts many watches on one client without a process warning', async () => {
   const onWarning = ({ message }: Error): void => void warnings.push(message);
   process.on('warning', onWarning);
   onTestFinished(() => void process.off('warning', onWarning));
-  const { url } = await watchableMember(1);
+  const { url } = await startMember(1);
   const etcd = createV3Client([url]);
 
   await Promise.all(Array.from({ length: 12 }, () => etcd.watch('a').next()));

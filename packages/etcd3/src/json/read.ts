@@ -46,7 +46,7 @@ export type JsonMessages<T> = {
 /** Incrementally decodes a body that holds a sequence of messages. Throws `JsonError`. */
 export function readJsonMessages<T extends object>(type: MessageType<T>): JsonMessages<T> {
   const decoder = new StringDecoder('utf8');
-  const valueEnd = new JsonValueScanner();
+  const scanner = new JsonValueScanner();
   let partial = '';
   let failure: Error | undefined;
   return {
@@ -55,7 +55,7 @@ export function readJsonMessages<T extends object>(type: MessageType<T>): JsonMe
       let text = typeof chunk === 'string' ? chunk : decoder.write(Buffer.from(chunk));
       const messages: T[] = [];
       try {
-        for (let end = valueEnd.find(text); end !== undefined; end = valueEnd.find(text)) {
+        for (let end = scanner.find(text); end !== undefined; end = scanner.find(text)) {
           messages.push(readJson(type, partial + text.slice(0, end)));
           text = text.slice(end);
           partial = '';
@@ -278,15 +278,15 @@ const protoKinds: Readonly<Record<Field['kind'], string>> = {
  * Builds an error message from the offending token (`raw`) and the remaining text (`rest`). Returns
  * undefined if Go's parser would report an unexpected EOF instead.
  */
-type Describe = (raw: string, rest: string) => string | undefined;
+type ErrorFormatter = (raw: string, rest: string) => string | undefined;
 
 /** Valid JSON that does not match the message type, with the offset of the mismatch. */
 class MismatchError extends Error {
   readonly #offset: number;
-  readonly #describe: Describe;
+  readonly #describe: ErrorFormatter;
   readonly #isSyntax: boolean;
 
-  constructor(offset: number, describe: Describe, isSyntax = false) {
+  constructor(offset: number, describe: ErrorFormatter, isSyntax = false) {
     super();
     this.#offset = offset;
     this.#describe = describe;
@@ -331,7 +331,7 @@ const loneSurrogateEscape =
 
 /** The error for an unpaired surrogate escape. Go quotes the six characters that follow it. */
 function loneSurrogateError(offset: number): MismatchError {
-  const describe: Describe = (_raw, rest) => {
+  const describe: ErrorFormatter = (_raw, rest) => {
     const [escape = ''] = loneSurrogateEscape.exec(rest) ?? [];
     const start = rest.search(loneSurrogateEscape) + escape.length;
     const following = rest.slice(start, start + 6);

@@ -6,7 +6,7 @@ import type { Backend, ExternalInterface } from './backend.js';
 import { routeEntry } from './kernel-state.js';
 
 /** Throws `FlannelError` E_BACKEND if other nodes cannot use this node as a gateway. */
-export function hostGw({ publicIp, address, iface, mtu }: ExternalInterface): Backend {
+export function createHostGwBackend({ publicIp, address, iface, mtu }: ExternalInterface): Backend {
   if (publicIp !== address) {
     throw new FlannelError(
       'E_BACKEND',

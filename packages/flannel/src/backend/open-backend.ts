@@ -3,10 +3,10 @@ import { errorMessage } from '@corral/kit';
 import { FlannelError } from '../errors.js';
 import type { NetworkConfig } from '../network-config.js';
 import type { Backend, ExternalInterface } from './backend.js';
-import { hostGw } from './host-gw.js';
+import { createHostGwBackend } from './host-gw.js';
 import { readKernelState, ensureDevice } from './kernel.js';
 import type { ProgramRunner } from './run-program.js';
-import { vxlan } from './vxlan.js';
+import { createVxlanBackend } from './vxlan.js';
 import { emptyState } from './desired-state.js';
 
 const supportedBackends = '"host-gw", "vxlan" and "alloc", which does not forward packets';
@@ -22,7 +22,7 @@ export async function openBackend(
       return { info: undefined, mtu: external.mtu, desiredState: () => emptyState };
     case 'host-gw':
       await readKernelState(run);
-      return hostGw(external);
+      return createHostGwBackend(external);
     case 'vxlan':
       return openVxlan(config, external, run).catch((error: unknown) => rethrowVxlanError(error));
     default:
@@ -40,7 +40,7 @@ async function openVxlan(
   run: ProgramRunner,
 ): Promise<Backend> {
   const current = await readKernelState(run);
-  const backend = vxlan(config, external, current.devices);
+  const backend = createVxlanBackend(config, external, current.devices);
   if (backend.device !== undefined) await ensureDevice(run, backend.device, current);
   return backend;
 }

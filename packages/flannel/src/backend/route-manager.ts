@@ -26,7 +26,7 @@ export class RouteManager {
   readonly #otherLeases = new Map<string, Lease>();
   #localSubnet: Subnet | undefined;
   /** Created once the node has a subnet. Until then, the kernel state is left unchanged. */
-  #rounds: PeriodicTask | undefined;
+  #syncTask: PeriodicTask | undefined;
 
   constructor(options: RouteManagerOptions) {
     this.#options = options;
@@ -38,7 +38,7 @@ export class RouteManager {
     this.#wake();
   }
 
-  change({ added, removed }: LeaseChanges): void {
+  applyLeaseChanges({ added, removed }: LeaseChanges): void {
     const { backend, external, logger } = this.#options;
     for (const { subnet } of removed) this.#otherLeases.delete(leaseName(subnet));
     for (const lease of added) {
@@ -62,13 +62,13 @@ export class RouteManager {
 
   /** Stops syncing, but leaves the routes in place so that traffic continues. */
   async close(): Promise<void> {
-    await this.#rounds?.close();
+    await this.#syncTask?.close();
   }
 
   #wake(): void {
     const { backend, run, clock, logger } = this.#options;
-    this.#rounds?.wake();
-    this.#rounds ??= new PeriodicTask({
+    this.#syncTask?.wake();
+    this.#syncTask ??= new PeriodicTask({
       clock,
       logger,
       periodMs: 30_000,

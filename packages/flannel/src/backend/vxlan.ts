@@ -16,7 +16,7 @@ const overheadBytes = 50;
  * Creates the vxlan backend. `existingDevices` are the kernel's current vxlan devices. Throws
  * `FlannelError` E_NETWORK_CONFIG for invalid backend options.
  */
-export function vxlan(
+export function createVxlanBackend(
   config: Pick<NetworkConfig, 'backendOptions'>,
   external: ExternalInterface,
   existingDevices: readonly Pick<Device, 'name' | 'mac'>[] = [],

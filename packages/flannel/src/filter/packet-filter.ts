@@ -9,7 +9,7 @@ import type { FilterSettings } from './rules.js';
 
 export class PacketFilter {
   readonly #run: ProgramRunner;
-  readonly #rounds: PeriodicTask;
+  readonly #syncTask: PeriodicTask;
   #settings: FilterSettings;
 
   constructor(options: {
@@ -22,7 +22,7 @@ export class PacketFilter {
     const { run, clock, logger, periodMs } = options;
     this.#run = run;
     this.#settings = options.settings;
-    this.#rounds = new PeriodicTask({
+    this.#syncTask = new PeriodicTask({
       clock,
       logger,
       periodMs,
@@ -32,14 +32,14 @@ export class PacketFilter {
     });
   }
 
-  change(settings: FilterSettings): void {
+  update(settings: FilterSettings): void {
     this.#settings = settings;
-    this.#rounds.wake();
+    this.#syncTask.wake();
   }
 
   /** Stops maintaining the rules, but leaves them in place. */
   close(): Promise<void> {
-    return this.#rounds.close();
+    return this.#syncTask.close();
   }
 }
 

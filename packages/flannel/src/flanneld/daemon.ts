@@ -70,7 +70,8 @@ export async function startFlanneld(
     options.onConfigTimeout?.();
   };
   const afterSeconds = options.configTimeoutSeconds;
-  const timeout = afterSeconds === undefined ? undefined : { afterSeconds, call: handleTimeout };
+  const timeout =
+    afterSeconds === undefined ? undefined : { afterSeconds, onTimeout: handleTimeout };
   const { config, backend } = await waitForConfig({ ...options, open, timeout, signal });
   const routeManager = backend.info && new RouteManager({ ...options, backend });
   if (routeManager === undefined) await removeStaleRoutes(run, logger);
@@ -92,7 +93,7 @@ export async function startFlanneld(
       );
       routeManager?.setSubnet(localSubnet);
       const filterSettings = { network, localSubnet, forwards, masquerades: ipMasq };
-      filter?.change(filterSettings);
+      filter?.update(filterSettings);
       if (forwards || ipMasq) {
         filter ??= new PacketFilter({
           ...options,
@@ -101,7 +102,7 @@ export async function startFlanneld(
         });
       }
     },
-    onChanges: (changes) => routeManager?.change(changes),
+    onChanges: (changes) => routeManager?.applyLeaseChanges(changes),
   });
   return {
     cleanupCommand: routeManager && cleanupCommand(backend.device),

@@ -65,7 +65,7 @@ async function main(): Promise<void> {
   // The dial variable is set for nodes that run as local processes. They share the host's network,
   // so flanneld must not change it.
   const run = process.env[dialVariable] === undefined ? runProgram : rejectingRunner;
-  const closing = new AbortController();
+  const closeController = new AbortController();
   let hasTimedOut = false;
   let cleanupCommand: string | undefined;
   const started = startFlanneld(
@@ -97,7 +97,7 @@ async function main(): Promise<void> {
       },
       onWait: (reason) => owner.status(reason),
     },
-    closing.signal,
+    closeController.signal,
   );
   const stop = async (): Promise<void> => {
     logger.info('Exiting...');
@@ -109,7 +109,7 @@ async function main(): Promise<void> {
       logger.info(message, { command: cleanupCommand });
     }
     if (settings.cleanOnExit) {
-      closing.abort();
+      closeController.abort();
       await started.then((flanneld) => flanneld.close()).catch(() => undefined);
       await cleanMachine(run);
     }
@@ -122,7 +122,7 @@ async function main(): Promise<void> {
   try {
     ({ cleanupCommand } = await started);
   } catch (error) {
-    if (!closing.signal.aborted) throw error;
+    if (!closeController.signal.aborted) throw error;
   }
 }
 

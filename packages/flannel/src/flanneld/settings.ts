@@ -120,14 +120,16 @@ export type SettingsResult =
  * invalid settings.
  */
 export function readSettings(args: readonly string[], environment: Environment): SettingsResult {
-  const definitions = Object.entries(flags).map(([name, [fallback]]) => [name, fallback] as const);
+  const definitions = Object.entries(flags).map(
+    ([name, [defaultValue]]) => [name, defaultValue] as const,
+  );
   const parsed = parseGoFlags(
     args,
     new Map([
-      ...definitions.map(([name, fallback]) => {
+      ...definitions.map(([name, defaultValue]) => {
         return [
           name,
-          { boolean: typeof fallback === 'boolean', repeats: name === 'iface' },
+          { boolean: typeof defaultValue === 'boolean', repeats: name === 'iface' },
         ] as const;
       }),
       ...[...unsupportedFlags.keys()].map(
@@ -147,7 +149,8 @@ export function readSettings(args: readonly string[], environment: Environment):
   const timeoutNames = ['config-timeout', 'config-patience'] as const;
   const timeoutName =
     timeoutNames.find((name) => values.has(name)) ?? timeoutNames.find((name) => text(name) !== '');
-  const timeout = timeoutName !== undefined && text(timeoutName) !== '' ? timeoutName : undefined;
+  const timeoutFlag =
+    timeoutName !== undefined && text(timeoutName) !== '' ? timeoutName : undefined;
   const readBoolean = (name: FlagName): boolean => {
     const value = parseGoBoolean(text(name));
     if (value !== undefined) return value;
@@ -183,7 +186,7 @@ export function readSettings(args: readonly string[], environment: Environment):
       forwardRules: readBoolean('iptables-forward-rules'),
       filterPeriodMs: parseSeconds('iptables-resync', text('iptables-resync')) * 1_000,
       configTimeoutSeconds:
-        timeout === undefined ? undefined : parseSeconds(timeout, text(timeout)),
+        timeoutFlag === undefined ? undefined : parseSeconds(timeoutFlag, text(timeoutFlag)),
       cleanOnExit: readBoolean('clean-exit'),
       isVerbose: Number(text('v')) > 0,
       ignoredVariableWarnings: findIgnoredVariables(environment, values),
@@ -232,9 +235,13 @@ function parseSeconds(name: FlagName, text: string): number {
 }
 
 function usage(): string {
-  const lines = Object.entries(flags).map(([name, [fallback, description]]) => {
+  const lines = Object.entries(flags).map(([name, [defaultValue, description]]) => {
     const value =
-      typeof fallback === 'boolean' ? (fallback ? '=true' : '') : `=${JSON.stringify(fallback)}`;
+      typeof defaultValue === 'boolean'
+        ? defaultValue
+          ? '=true'
+          : ''
+        : `=${JSON.stringify(defaultValue)}`;
     return `  -${name}${value}: ${description}\n`;
   });
   return `Usage: flanneld [OPTION]...\n${lines.join('')}`;

@@ -23,7 +23,7 @@ export async function waitForConfig(options: {
   /** Called with the reason for waiting, whenever that changes. */
   readonly onWait?: ((reason: string) => void) | undefined;
   /** `onTimeout` is called once, after etcd has had no usable configuration for `afterSeconds`. */
-  readonly timeout?: { readonly afterSeconds: number; readonly call: () => void } | undefined;
+  readonly timeout?: { readonly afterSeconds: number; readonly onTimeout: () => void } | undefined;
   readonly signal: AbortSignal;
 }): Promise<{ readonly config: NetworkConfig; readonly backend: Backend }> {
   const { registry, open, clock, logger, onWait, timeout, signal } = options;
@@ -47,7 +47,7 @@ export async function waitForConfig(options: {
       lastProblem = problem;
       // etcd errors do not count toward the timeout, because etcd may still be starting.
       if (error instanceof FlannelError) {
-        if (waitedSeconds === timeout?.afterSeconds) timeout.call();
+        if (waitedSeconds === timeout?.afterSeconds) timeout.onTimeout();
         waitedSeconds += 1;
       }
     }

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import type { Backend, ExternalInterface } from '../../src/backend/backend.js';
-import { hostGw } from '../../src/backend/host-gw.js';
+import { createHostGwBackend } from '../../src/backend/host-gw.js';
 import { planChanges } from '../../src/backend/plan.js';
 import { parseKernelState } from '../../src/backend/kernel-state.js';
 import type { KernelState } from '../../src/backend/kernel-state.js';
-import { vxlan } from '../../src/backend/vxlan.js';
+import { createVxlanBackend } from '../../src/backend/vxlan.js';
 import { emptyState } from '../../src/backend/desired-state.js';
 import { formatLeaseValue, parseLease } from '../../src/lease.js';
 import type { Lease } from '../../src/lease.js';
@@ -42,7 +42,7 @@ const kernelStateFor = (backend: Backend, otherLeases: readonly Lease[]): Kernel
 };
 
 describe('host-gw', () => {
-  const backend = hostGw(external);
+  const backend = createHostGwBackend(external);
   const node2Leases = makeLeases('10.1.2.0-24', '{"PublicIP":"10.0.0.2","BackendType":"host-gw"}');
 
   it('publishes the same lease value as flannel', () => {
@@ -78,7 +78,7 @@ describe('host-gw', () => {
   });
 
   it('rejects a node behind a NAT', () => {
-    expect(() => hostGw({ ...external, publicIp: '192.0.2.1' })).toThrow(
+    expect(() => createHostGwBackend({ ...external, publicIp: '192.0.2.1' })).toThrow(
       expect.objectContaining({
         code: 'E_BACKEND',
         message:
@@ -90,7 +90,7 @@ describe('host-gw', () => {
 });
 
 describe('vxlan', () => {
-  const backend = vxlan({ backendOptions: new Map() }, external);
+  const backend = createVxlanBackend({ backendOptions: new Map() }, external);
   const leaseValue = (mac: string): string =>
     `{"PublicIP":"10.0.0.2","BackendType":"vxlan","BackendData":{"VtepMAC":"${mac}"}}`;
   const node2Leases = makeLeases('10.1.2.0-24', leaseValue('aa:67:33:04:55:C2'));
@@ -121,7 +121,7 @@ describe('vxlan', () => {
   });
 
   it('bypasses the tunnel for nodes on the local network with DirectRouting', () => {
-    const direct = vxlan(
+    const direct = createVxlanBackend(
       { backendOptions: new Map([['directrouting', true]]) },
       { ...external, network: parseSubnet('10.0.0.0/24') },
     );
@@ -149,7 +149,10 @@ describe('vxlan', () => {
   });
 
   it('recreates the device and its entries when the UDP port changes', () => {
-    const otherPortBackend = vxlan({ backendOptions: new Map([['port', 4_789]]) }, external);
+    const otherPortBackend = createVxlanBackend(
+      { backendOptions: new Map([['port', 4_789]]) },
+      external,
+    );
     const { ip, bridge } = planChanges(
       otherPortBackend.desiredState(localSubnet, node2Leases),
       kernelStateFor(backend, node2Leases),
@@ -161,8 +164,8 @@ describe('vxlan', () => {
     const mac = 'aa:67:33:04:55:c2';
     const { devices } = kernelStateFor(backend, []);
     const current = devices.map((device) => ({ ...device, isManaged: false, mac }));
-    const successor = vxlan({ backendOptions: new Map() }, external, current);
-    const moved = vxlan(
+    const successor = createVxlanBackend({ backendOptions: new Map() }, external, current);
+    const moved = createVxlanBackend(
       { backendOptions: new Map() },
       { ...external, address: '10.0.0.9' },
       current,
@@ -179,7 +182,7 @@ describe('vxlan', () => {
 
   it("regenerates the device's MAC when the node's public IP has changed", () => {
     const { devices } = kernelStateFor(backend, []);
-    const moved = vxlan(
+    const moved = createVxlanBackend(
       { backendOptions: new Map() },
       { ...external, publicIp: '10.0.0.9' },
       devices,
@@ -193,7 +196,7 @@ describe('vxlan', () => {
     const oldLeases = [...makeLeases('10.1.2.0-24', text), ...makeLeases('10.1.3.0-24', text)];
     const { ip } = planChanges(
       backend.desiredState(localSubnet, node2Leases),
-      kernelStateFor(hostGw(external), oldLeases),
+      kernelStateFor(createHostGwBackend(external), oldLeases),
     );
     expect(ip.filter((line) => line.startsWith('route'))).toEqual([
       'route del 10.1.3.0/24 via 10.0.0.2 dev eth0 proto 168',
@@ -220,9 +223,9 @@ describe('vxlan', () => {
     [{ directrouting: 'yes' }, 'Backend.DirectRouting is "yes", but must be true or false'],
     [{ port: 65_536 }, 'Backend.Port is 65536, but must be a number from 0 to 65535'],
   ])('rejects %j', (options, message) => {
-    expect(() => vxlan({ backendOptions: new Map(Object.entries(options)) }, external)).toThrow(
-      expect.objectContaining({ code: 'E_NETWORK_CONFIG', message }),
-    );
+    expect(() =>
+      createVxlanBackend({ backendOptions: new Map(Object.entries(options)) }, external),
+    ).toThrow(expect.objectContaining({ code: 'E_NETWORK_CONFIG', message }));
   });
 });
 

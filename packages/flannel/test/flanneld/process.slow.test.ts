@@ -12,7 +12,7 @@ import { useStore } from '../support/network.js';
 
 const client = useStore();
 const bin = join(import.meta.dirname, '../../bin');
-const timeout = { timeout: 20_000 };
+const waitOptions = { timeout: 20_000 };
 const configKey = '/coreos.com/network/config';
 
 let dir: string;
@@ -61,11 +61,11 @@ it('waits for a valid configuration, then writes its subnet and reports ready', 
     `--on-change=echo $FLANNEL_SUBNET >${changeMarkerPath}`,
   );
   child.stderr.setEncoding('utf8').on('data', (chunk: string) => (log += chunk));
-  await vi.waitFor(() => expect(log).toContain('none is set. Set one, such as'), timeout);
+  await vi.waitFor(() => expect(log).toContain('none is set. Set one, such as'), waitOptions);
   await client().keys.set(configKey, '{Network}');
-  await vi.waitFor(() => expect(log).toContain('it is not valid JSON'), timeout);
+  await vi.waitFor(() => expect(log).toContain('it is not valid JSON'), waitOptions);
   await client().keys.set(configKey, '{"Network":"10.1.0.0/24","Backend":{"Type":"udp"}}');
-  await vi.waitFor(() => expect(log).toContain('unknown backend type: udp'), timeout);
+  await vi.waitFor(() => expect(log).toContain('unknown backend type: udp'), waitOptions);
 
   await client().keys.set(configKey, '{"Network":"10.1.0.0/24","Backend":{"Type":"alloc"}}');
   await vi.waitFor(() => {
@@ -73,7 +73,7 @@ it('waits for a valid configuration, then writes its subnet and reports ready', 
       /^--status=waiting for the network configuration: none is set\. [^]*\n--ready --status=\n$/,
     );
     expect(readFileSync(changeMarkerPath, 'utf8')).toBe('10.1.0.129/25\n');
-  }, timeout);
+  }, waitOptions);
   const mkDockerOpts = start(
     'mk-docker-opts',
     '-f',
@@ -115,7 +115,7 @@ it('reports ready without a subnet after the configuration timeout', async () =>
     '--config-patience=1',
     `--on-change=echo $FLANNEL_SUBNET >${changeMarkerPath}`,
   );
-  await vi.waitFor(() => expect(readNotifications()).toMatch(/^--ready$/m), timeout);
+  await vi.waitFor(() => expect(readNotifications()).toMatch(/^--ready$/m), waitOptions);
   expect(readNotifications()).toMatch(/^--status=waiting for the network configuration/m);
 
   await client().keys.set('/late/config', '{"Network":"10.1.0.0/24","Backend":{"Type":"alloc"}}');
@@ -123,7 +123,7 @@ it('reports ready without a subnet after the configuration timeout', async () =>
   await vi.waitFor(() => {
     expect(readFileSync(changeMarkerPath, 'utf8')).toBe('10.1.0.129/25\n');
     expect(readNotifications()).toMatch(/\n--status=\n$/);
-  }, timeout);
+  }, waitOptions);
 });
 
 it('exits with 1 and a reason when flanneld or mk-docker-opts cannot run', async () => {

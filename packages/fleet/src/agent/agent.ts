@@ -32,7 +32,7 @@ export type AgentOptions = {
    * store is unreachable. If undefined, fencing is off.
    */
   readonly storeMembers: FenceOptions['members'] | undefined;
-  readonly fenceMemory: FenceStorage;
+  readonly fenceStorage: FenceStorage;
 };
 
 /** How often to retry failed work when no change triggers a round. */
@@ -43,7 +43,7 @@ export class Agent {
   readonly #loaded: LoadedUnits;
   readonly #fence: Fence | undefined;
   readonly #heartbeats: Heartbeats;
-  readonly #reports: StatePublisher;
+  readonly #statePublisher: StatePublisher;
   readonly #reconcileTask: PeriodicTask;
   readonly #unsubscribeView: () => void;
   #recoveredState: 'nothing' | 'units' | 'all' = 'nothing';
@@ -51,20 +51,20 @@ export class Agent {
   /** Creates the agent and starts it immediately. */
   constructor(options: AgentOptions) {
     this.#options = options;
-    const { view, clock, logger, units, storeMembers: members, fenceMemory: memory } = options;
+    const { view, clock, logger, units, storeMembers: members, fenceStorage: storage } = options;
     this.#loaded = new LoadedUnits({
       units,
       logger,
-      onChange: (unit) => this.#reports.markChanged(unit),
-      onWork: () => this.#reconcileTask.wake(),
+      onChange: (unit) => this.#statePublisher.markChanged(unit),
+      requestReconcile: () => this.#reconcileTask.wake(),
     });
-    this.#reports = new StatePublisher({ ...options, loaded: this.#loaded });
+    this.#statePublisher = new StatePublisher({ ...options, loaded: this.#loaded });
     if (members !== undefined) {
       this.#fence = new Fence({
         ...options,
         members,
-        memory,
-        onDue: () => this.#stopMovableUnits(),
+        storage,
+        onFence: () => this.#stopMovableUnits(),
       });
     }
     this.#heartbeats = new Heartbeats({
@@ -94,7 +94,7 @@ export class Agent {
     await Promise.all(names.map((name) => this.#loaded.unload(name)));
     await this.#loaded.reload();
     try {
-      await this.#reports.close();
+      await this.#statePublisher.close();
     } finally {
       await this.#heartbeats.close();
     }
@@ -106,7 +106,7 @@ export class Agent {
     await Promise.all([
       this.#reconcileTask.close(),
       this.#fence?.close(),
-      this.#reports.abandon(),
+      this.#statePublisher.abandon(),
       this.#heartbeats.abandon(),
     ]);
   }
@@ -125,7 +125,7 @@ export class Agent {
         isAlive: this.#heartbeats.aliveSinceMs !== undefined,
         units,
       },
-      UnitStatePublisher: this.#reports.describe(),
+      UnitStatePublisher: this.#statePublisher.describe(),
       UnitStateGenerator: Object.keys(units),
     };
   }
@@ -134,9 +134,9 @@ export class Agent {
     if (this.#recoveredState === 'nothing') {
       await this.#loaded.adopt();
       this.#recoveredState = 'units';
-      if (this.#fence?.isDue === true) this.#stopMovableUnits();
+      if (this.#fence?.isFenced === true) this.#stopMovableUnits();
     }
-    const cluster = this.#freshCluster();
+    const cluster = this.#freshAssignments();
     if (cluster === undefined) return;
     if (this.#recoveredState === 'units') {
       const { registry, machineId } = this.#options;
@@ -150,7 +150,7 @@ export class Agent {
    * Returns the cluster's assignments, but only if they were read after this machine last
    * registered. An older view may still list units that have since moved to other machines.
    */
-  #freshCluster(): Assignments | undefined {
+  #freshAssignments(): Assignments | undefined {
     const { view, machineId } = this.#options;
     const { aliveSinceMs } = this.#heartbeats;
     const isFresh = aliveSinceMs !== undefined && view.readAtMs >= aliveSinceMs;

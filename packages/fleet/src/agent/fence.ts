@@ -23,9 +23,9 @@ export type FenceOptions = {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly ttlMs: number;
-  readonly memory: FenceStorage;
+  readonly storage: FenceStorage;
   /** Called when the countdown expires and units must stop. */
-  readonly onDue: () => void;
+  readonly onFence: () => void;
 };
 
 /**
@@ -44,7 +44,7 @@ export class Fence {
   readonly #options: FenceOptions;
   readonly #checkTask: PeriodicTask;
   #deadlineTimer: Timer;
-  #isDue = false;
+  #isFenced = false;
   #lastBeatMs = -Infinity;
   #membersRefreshedMs = -Infinity;
   #outage: Outage | undefined;
@@ -52,8 +52,8 @@ export class Fence {
   /** Creates the fence and starts its countdown. */
   constructor(options: FenceOptions) {
     this.#options = options;
-    const { clock, ttlMs, logger, memory } = options;
-    this.#deadlineTimer = this.#scheduleDeadline(clock.now() - (memory.ageMs() ?? 0));
+    const { clock, ttlMs, logger, storage } = options;
+    this.#deadlineTimer = this.#scheduleDeadline(clock.now() - (storage.ageMs() ?? 0));
     this.#checkTask = new PeriodicTask({
       clock,
       periodMs: ttlMs / checksPerTtl,
@@ -65,8 +65,8 @@ export class Fence {
   }
 
   /** Whether the countdown has expired, so that units must stay stopped. */
-  get isDue(): boolean {
-    return this.#isDue;
+  get isFenced(): boolean {
+    return this.#isFenced;
   }
 
   /** Restarts the countdown after a successful heartbeat, which the registry received at or after `atMs`. */
@@ -104,18 +104,18 @@ export class Fence {
   }
 
   #postpone(fromMs: number): void {
-    const { memory, clock } = this.#options;
-    memory.keep(clock.now() - fromMs);
-    this.#isDue = false;
+    const { storage, clock } = this.#options;
+    storage.keep(clock.now() - fromMs);
+    this.#isFenced = false;
     this.#deadlineTimer.cancel();
     this.#deadlineTimer = this.#scheduleDeadline(fromMs);
   }
 
   #scheduleDeadline(fromMs: number): Timer {
-    const { clock, ttlMs, onDue } = this.#options;
+    const { clock, ttlMs, onFence } = this.#options;
     return clock.setTimer(fromMs + ttlMs * (1 - stopMarginFraction) - clock.now(), () => {
-      this.#isDue = true;
-      onDue();
+      this.#isFenced = true;
+      onFence();
     });
   }
 }

@@ -13,7 +13,7 @@ export type LoadedUnitsOptions = {
   /** Called when a unit's record changes. */
   readonly onChange: (unit: string) => void;
   /** Asks the agent to run another reconciliation round. */
-  readonly onWork: () => void;
+  readonly requestReconcile: () => void;
 };
 
 /** The directory in which every unit manager stores the units that agents load. */
@@ -90,7 +90,7 @@ export class LoadedUnits {
       this.#byName.delete(name);
       this.#options.onChange(name);
       // Conflicting units may be waiting for this one to leave.
-      this.#options.onWork();
+      this.#options.requestReconcile();
     } catch (error) {
       this.#recordProblem(name, { isLeaving: false }, error);
     }
@@ -144,7 +144,7 @@ export class LoadedUnits {
       const completed = result === 'done' && isBatch(job) ? run?.id : undefined;
       if (!this.#byName.has(name)) return;
       this.#update(name, { fulfilled: generation, problem: undefined, completed });
-      if (completed !== undefined) this.#options.onWork();
+      if (completed !== undefined) this.#options.requestReconcile();
     } catch (error) {
       // Retry the start later, unless the unit file is invalid. That would fail in the same way
       // until its text changes.

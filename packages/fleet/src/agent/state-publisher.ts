@@ -16,7 +16,7 @@ export type StatePublisherOptions = {
   readonly ttlMs: number;
 };
 
-const parallelReports = 8;
+const concurrentWritesMax = 8;
 /** State changes within this time are published together. */
 const batchDelayMs = 50;
 /**
@@ -89,8 +89,8 @@ export class StatePublisher {
     try {
       const present = names.filter((name) => byName.has(name));
       const states = new Map((await units.states(present)).map((status) => [status.name, status]));
-      for (let offset = 0; offset < names.length; offset += parallelReports) {
-        const batch = names.slice(offset, offset + parallelReports);
+      for (let offset = 0; offset < names.length; offset += concurrentWritesMax) {
+        const batch = names.slice(offset, offset + concurrentWritesMax);
         await Promise.all(
           batch.map((name) => this.#publishUnit(name, states.get(name), isRefreshDue)),
         );

@@ -30,7 +30,7 @@ export class Candidate {
   /** Recomputes which of the global units can run here. If two of them conflict, the first in name order wins. */
   admitGlobals(globals: readonly Job[]): void {
     this.globals = new Occupants(this.#relations);
-    for (const job of globals) if (this.problem(job) === undefined) this.globals.add(job);
+    for (const job of globals) if (this.findProblem(job) === undefined) this.globals.add(job);
   }
 
   /** Whether the unit runs here, so that it satisfies another unit's MachineOf=. */
@@ -42,10 +42,10 @@ export class Candidate {
    * Returns the reason why the unit cannot run here, or undefined if it can. Does not check whether
    * its MachineOf= peers are here.
    */
-  problem(job: Job): string | undefined {
+  findProblem(job: Job): string | undefined {
     const mismatch = findMachineMismatch(job.requirements, this.machine);
     if (mismatch !== undefined) return mismatch;
-    const conflictingPeer = this.#relations.contradiction(job.name);
+    const conflictingPeer = this.#relations.findConflictingPeer(job.name);
     if (conflictingPeer !== undefined)
       return `it needs ${conflictingPeer}, but also conflicts with it`;
     const conflict = this.placed.findConflict(job) ?? this.globals.findConflict(job);

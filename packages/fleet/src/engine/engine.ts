@@ -25,7 +25,7 @@ export type EngineOptions = {
 };
 
 /** The maximum number of concurrent tasks. */
-const parallelTasks = 16;
+const concurrentTasksMax = 16;
 
 export class Engine {
   readonly metrics = new EngineMetrics();
@@ -108,11 +108,11 @@ export class Engine {
     // Remove first, because a unit must leave its machine before it can be placed on another.
     for (const kind of ['remove', 'place'] as const) {
       const tasksOfKind = tasks.filter((task) => task.kind === kind);
-      for (let offset = 0; offset < tasksOfKind.length; offset += parallelTasks) {
+      for (let offset = 0; offset < tasksOfKind.length; offset += concurrentTasksMax) {
         if (!this.#options.leadership.isLeading) return false;
         await Promise.all(
           tasksOfKind
-            .slice(offset, offset + parallelTasks)
+            .slice(offset, offset + concurrentTasksMax)
             .map((task) => this.metrics.measureTask(task.kind, () => this.#runTask(task))),
         );
       }

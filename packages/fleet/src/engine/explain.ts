@@ -94,7 +94,7 @@ function findObstacle(
   candidate: Candidate,
   { cluster, placement }: { readonly cluster: Cluster; readonly placement: Placement },
 ): string | undefined {
-  const problem = candidate.problem(job);
+  const problem = candidate.findProblem(job);
   const peer = job.requirements.peers.find((name) => !candidate.has(name));
   if (problem !== undefined || peer === undefined) return problem;
   const peerJob = cluster.jobs.get(peer);

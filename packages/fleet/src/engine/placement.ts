@@ -80,7 +80,7 @@ function evict(candidate: Candidate, globals: readonly Job[]): ReadonlyMap<Job, 
     }
     return evicted.size > countBefore;
   };
-  evictWhere((job) => candidate.problem(job));
+  evictWhere((job) => candidate.findProblem(job));
   candidate.admitGlobals(globals);
   while (
     evictWhere(({ requirements }) => {
@@ -144,7 +144,7 @@ function tryPlace(group: readonly Job[], candidate: Candidate): readonly Job[] {
     for (const name of required) {
       if (candidate.has(name)) continue;
       const job = jobsByName.get(name);
-      if (job === undefined || candidate.problem(job) !== undefined) {
+      if (job === undefined || candidate.findProblem(job) !== undefined) {
         for (const addedJob of added) candidate.placed.remove(addedJob);
         return [];
       }

@@ -52,7 +52,7 @@ export class Relations {
   }
 
   /** Returns a direct or indirect MachineOf= peer of `name` that also conflicts with it, if there is one. */
-  contradiction(name: string): string | undefined {
+  findConflictingPeer(name: string): string | undefined {
     return this.#contradictions.get(name);
   }
 

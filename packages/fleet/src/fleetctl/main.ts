@@ -4,9 +4,9 @@ import { waitForExitCode, localMachineId, systemClock } from '@corral/kit';
 import type { Program } from './cli/context.js';
 import { runFleetctl } from './run.js';
 
-const interrupted = new AbortController();
+const interruptController = new AbortController();
 process.once('SIGINT', () => {
-  interrupted.abort(new Error('interrupted'));
+  interruptController.abort(new Error('interrupted'));
   // Exit even if a request never gets a response.
   systemClock.setTimer(2_000, () => process.exit(130), { background: true });
 });
@@ -23,7 +23,7 @@ process.exitCode = await runFleetctl(process.argv.slice(2), {
   output: process.stdout,
   environment: process.env,
   clock: systemClock,
-  signal: interrupted.signal,
+  signal: interruptController.signal,
   runProgram: ([name = '', ...args]) =>
     waitForExitCode(spawn(name, args, { stdio: 'inherit' }), name),
   startProgram,

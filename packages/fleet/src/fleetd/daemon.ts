@@ -94,7 +94,7 @@ export class Fleetd {
       view,
       units,
       ttlMs: agentTtlMs,
-      fenceMemory: options.fenceMemory,
+      fenceStorage: options.fenceMemory,
       storeMembers: config.isFencing
         ? new StoreMembers({ etcd, connect: options.etcd, timeoutMs: probeTimeoutMs(agentTtlMs) })
         : undefined,
@@ -137,8 +137,8 @@ export class Fleetd {
     return this.#agent.describe();
   }
 
-  async #shutDown(closings: readonly Promise<void>[]): Promise<void> {
-    for (const result of await Promise.allSettled(closings)) {
+  async #shutDown(shutdowns: readonly Promise<void>[]): Promise<void> {
+    for (const result of await Promise.allSettled(shutdowns)) {
       if (result.status === 'fulfilled') continue;
       this.#logger.warn('could not remove all entries from the registry; they will expire', {
         error: errorMessage(result.reason),

@@ -25,7 +25,7 @@ const batchDelayMs = 50;
  * After a read, pause for this many times its duration, up to one second. Each read fetches all
  * units, so without the pause a stream of small changes would keep every machine busy reading.
  */
-const restFactor = 9;
+const readPauseFactor = 9;
 
 export class ClusterView {
   readonly #options: ClusterViewOptions;
@@ -41,7 +41,7 @@ export class ClusterView {
       clock: options.clock,
       periodMs: options.rereadMs,
       gatherMs: batchDelayMs,
-      rest: restFactor,
+      rest: readPauseFactor,
       round: () => this.#read(),
       logger: options.logger,
       failure: 'cannot read the registry',

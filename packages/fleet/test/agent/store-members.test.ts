@@ -6,7 +6,7 @@ import { refusingUrl } from '@corral/kit/testing';
 import { expect, it, onTestFinished } from 'vitest';
 import { StoreMembers } from '../../src/agent/store-members.js';
 
-type Stub = { readonly url: string; leader: () => number | undefined; stop(): Promise<void> };
+type Stub = { readonly url: string; leaderStatus: () => number | undefined; stop(): Promise<void> };
 
 /**
  * Starts a stub etcd member with this ID. It responds to /v2/members/leader with the HTTP status
@@ -18,7 +18,7 @@ async function startStub(id: string): Promise<Stub> {
       response.end(`{"name":"s","id":"${id}"}`);
       return;
     }
-    const status = stub.leader();
+    const status = stub.leaderStatus();
     if (status === undefined) return;
     response.statusCode = status;
     response.end(status === 503 ? '{"message":"During election"}' : '{}');
@@ -26,7 +26,7 @@ async function startStub(id: string): Promise<Stub> {
   await once(server, 'listening');
   const stub: Stub = {
     url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
-    leader: () => 200,
+    leaderStatus: () => 200,
     async stop() {
       server.closeAllConnections();
       if (server.listening) await new Promise((resolve) => server.close(resolve));
@@ -55,9 +55,9 @@ it('distinguishes serving, leaderless, stopped and silent members', async () => 
   );
   await members.refresh();
 
-  follower!.leader = () => 503;
+  follower!.leaderStatus = () => 503;
   await stopped!.stop();
-  silent!.leader = () => undefined;
+  silent!.leaderStatus = () => undefined;
 
   expect(await members.probeAll()).toEqual(['has a leader', 'has no leader', 'refused', 'silent']);
 });

@@ -102,7 +102,7 @@ it('never places conflicting units together, or any unit on an absent machine', 
 });
 
 /** An edge case: e needs a@1, which needs b, but e also replaces b. */
-const needsWhatItReplaces = buildCluster(
+const replacesIndirectPeer = buildCluster(
   { m1: {} },
   {
     'a@1.service': { xFleet: ['MachineOf=b.service'] },
@@ -112,7 +112,7 @@ const needsWhatItReplaces = buildCluster(
 );
 
 /** An edge case: a@3 needs b, which needs the global a@1, but a@3 also conflicts with a@1. */
-const needsWhatItExcludes = buildCluster(
+const conflictsWithIndirectPeer = buildCluster(
   { m1: {} },
   {
     'a@1.service': { xFleet: ['Global=true'] },
@@ -144,7 +144,7 @@ it('places every unit that fits within two rounds, and eventually stops moving u
       const settled = names.reduce(runRound, after);
       expect(runRound(settled)).toEqual(settled);
     }),
-    { numRuns: 1_000, examples: [[needsWhatItReplaces], [needsWhatItExcludes]] },
+    { numRuns: 1_000, examples: [[replacesIndirectPeer], [conflictsWithIndirectPeer]] },
   );
 });
 

@@ -69,7 +69,7 @@ export class AgentCluster extends TestCluster {
       units,
       ttlMs: agentTtlMs,
       storeMembers,
-      fenceMemory: { ageMs: () => undefined, keep: () => undefined },
+      fenceStorage: { ageMs: () => undefined, keep: () => undefined },
       machine: () => ({ ...buildMachine(machineId, metadata), publicIp }),
       presence: new Presence({ etcd, prefix, machineId, ttlMs: agentTtlMs }),
     });

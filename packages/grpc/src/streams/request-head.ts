@@ -110,7 +110,7 @@ const forbiddenHeaders = new Set([
   'upgrade',
 ]);
 const grpcContentTypePattern = /^application\/grpc(?:[+;][ -~]{0,100})?$/;
-const unitMs: Readonly<Record<string, number>> = {
+const msPerUnit: Readonly<Record<string, number>> = {
   H: 3_600_000,
   M: 60_000,
   S: 1_000,
@@ -120,7 +120,7 @@ const unitMs: Readonly<Record<string, number>> = {
 };
 
 function parseGrpcTimeout(text: string): number | undefined {
-  const unit = unitMs[text.slice(-1)];
+  const unit = msPerUnit[text.slice(-1)];
   const digits = text.slice(0, -1);
   return unit === undefined || !/^\d{1,8}$/.test(digits) ? undefined : Number(digits) * unit;
 }

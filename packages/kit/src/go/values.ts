@@ -18,7 +18,7 @@ export function parseGoInteger(text: string): number | undefined {
   return value === undefined || !text.startsWith('-') ? value : -value;
 }
 
-const unitsMs: Readonly<Record<string, number>> = {
+const msPerUnit: Readonly<Record<string, number>> = {
   ns: 1e-6,
   us: 1e-3,
   // The micro sign and the Greek letter mu, which look the same.
@@ -38,7 +38,7 @@ export function parseGoDuration(text: string): number | undefined {
   if (amount === '' || amount.replace(durationPartPattern, '') !== '') return undefined;
   let sum = 0;
   for (const [, number = '', unit = ''] of amount.matchAll(durationPartPattern)) {
-    sum += Number(number) * (unitsMs[unit] ?? 0);
+    sum += Number(number) * (msPerUnit[unit] ?? 0);
   }
   return text.startsWith('-') ? -sum : sum;
 }

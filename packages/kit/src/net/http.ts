@@ -73,15 +73,15 @@ export async function sendHttpRequest(
   httpOptions: HttpOptions,
   request: HttpRequest,
 ): Promise<HttpResponse> {
-  const options = await loadHttpContext(httpOptions);
+  const context = await loadHttpContext(httpOptions);
   let { url } = request;
   for (let hop = 0; hop <= redirectsMax; hop += 1) {
-    const response = await openRequest(options, { ...request, url }, hop > 0);
+    const response = await openRequest(context, { ...request, url }, hop > 0);
     const { statusCode = 0, headers } = response;
-    const body = await readBody(response, request.bytesMax, options);
+    const body = await readBody(response, request.bytesMax, context);
     const { location } = headers;
     if (statusCode >= 300 && statusCode < 400 && location !== undefined) {
-      url = resolveRedirect(location, url, options);
+      url = resolveRedirect(location, url, context);
       continue;
     }
     return { status: statusCode, headers, body };

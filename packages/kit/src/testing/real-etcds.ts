@@ -17,10 +17,10 @@ export function findRealEtcds(path: string): readonly RealEtcd[] {
   return path
     .split(delimiter)
     .filter((dir) => basename(dir) !== etcdShimDirectory)
-    .map((dir) => ({ folder: dir, version: readEtcdVersion(join(dir, 'etcd')) }))
+    .map((dir) => ({ dir, version: readEtcdVersion(join(dir, 'etcd')) }))
     .filter(({ version }) => version !== '')
     .sort((a, b) => b.version.localeCompare(a.version, 'en', { numeric: true }))
-    .map(({ folder: dir, version }) => ({
+    .map(({ dir, version }) => ({
       version,
       hasV2: version.localeCompare('3.6', 'en', { numeric: true }) < 0,
       path: [dir, path].join(delimiter),

@@ -51,13 +51,13 @@ export class AuthState {
   }
 
   user(name: string): Stored<User> | undefined {
-    return this.#lookUp(this.#users, usersPath, name, decodeUser);
+    return this.#lookup(this.#users, usersPath, name, decodeUser);
   }
 
   /** Looks up a role. The root role is built in and always exists. */
   role(name: string): Stored<Role> | undefined {
     if (name === rootName) return { value: rootRole, modifiedIndex: 0 };
-    return this.#lookUp(this.#roles, rolesPath, name, decodeRole);
+    return this.#lookup(this.#roles, rolesPath, name, decodeRole);
   }
 
   /** Returns the sorted user names. Names that start with "_" are omitted, like hidden keys. */
@@ -74,7 +74,7 @@ export class AuthState {
    * Looks up a user or role. Misses are not cached, so that an attacker cannot fill the cache with
    * made-up names.
    */
-  #lookUp<T>(
+  #lookup<T>(
     cache: Map<string, Stored<T>>,
     dir: string,
     name: string,

@@ -28,7 +28,7 @@ export interface PasswordHasher {
    * password is right. Resolves to '' if `referenceHash` is not a bcrypt hash, and to undefined if
    * the queue is full.
    */
-  hashLike(password: string, like: string): Promise<string | undefined>;
+  hashLike(password: string, referenceHash: string): Promise<string | undefined>;
   close(): Promise<void>;
 }
 
@@ -42,8 +42,8 @@ export class BcryptHasher implements PasswordHasher {
     return this.#run({ password, like: cost });
   }
 
-  hashLike(password: string, like: string): Promise<string | undefined> {
-    return this.#run({ password, like });
+  hashLike(password: string, referenceHash: string): Promise<string | undefined> {
+    return this.#run({ password, like: referenceHash });
   }
 
   async close(): Promise<void> {

@@ -84,16 +84,16 @@ async function resolveInitialCluster(options: StartOptions): Promise<ServerConfi
 
 export const DiscoveryState = {
   /** Finds the peers for a process that is configured as a proxy. */
-  async proxyPeers(options: StartOptions): Promise<readonly string[]> {
+  async findProxyPeers(options: StartOptions): Promise<readonly string[]> {
     return (await import('@corral/proxy')).findPeers(options);
   },
 
   /** Deletes the saved discovery registration, which is no longer needed once the member exists. */
-  async forget(config: ServerConfig): Promise<void> {
+  async removeStateFile(config: ServerConfig): Promise<void> {
     if (config.discovery !== undefined) await rm(discoveryStateFile(config), { force: true });
   },
 
-  warnIgnored(config: ServerConfig, logger: Logger): void {
+  warnIfIgnored(config: ServerConfig, logger: Logger): void {
     if (config.discovery === undefined) return;
     const walDir = config.walDir ?? join(config.dataDir, 'member', 'wal');
     logger.warn(

@@ -30,7 +30,7 @@ import { etcd2, etcd2WithV3, withEtcd3Defaults } from './flags.js';
 import { readV3Settings } from './v3-settings.js';
 
 /** The server configuration. The `read…` functions below define and document its fields. */
-export type ServerConfig = Readonly<ReturnType<typeof convert>>;
+export type ServerConfig = Readonly<ReturnType<typeof buildConfig>>;
 
 export type ConfigResult = FlagsResult<ServerConfig>;
 
@@ -47,8 +47,8 @@ export function readConfig(
   const program = selectProgramVariant(baseProgram, args, environment);
   return readFlags({ program, words: args, environment, file }, (collected) => {
     const notices = [...collected.notices, ...checkFeatureGates(collected)];
-    const config = convert(program, { ...collected, notices });
-    check(collected, config);
+    const config = buildConfig(program, { ...collected, notices });
+    validateConfig(collected, config);
     return config;
   });
 }
@@ -75,10 +75,10 @@ function selectProgramVariant(
 function checkFeatureGates({ values, given }: CollectedFlags): readonly string[] {
   const text = values.get('feature-gates') ?? '';
   const requestedGates = readFeatures(text);
-  const legacyFlagFeatures = features.filter(({ formerly = '' }) => given.has(formerly));
+  const legacyFlagFeatures = features.filter(({ legacyFlag = '' }) => given.has(legacyFlag));
   const conflict = legacyFlagFeatures.find(({ name }) => requestedGates.has(name));
   if (conflict !== undefined) {
-    const bothFlags = `--${conflict.formerly ?? ''} and --feature-gates=${conflict.name}`;
+    const bothFlags = `--${conflict.legacyFlag ?? ''} and --feature-gates=${conflict.name}`;
     throw new Refused(
       1,
       `cannot specify both flags: ${bothFlags} at the same time. Use only --feature-gates`,
@@ -88,21 +88,21 @@ function checkFeatureGates({ values, given }: CollectedFlags): readonly string[]
     requestedGates.get(name) ??
     legacyFlagFeatures.some(
       (feature) =>
-        feature.name === name && parseGoBoolean(values.get(feature.formerly ?? '') ?? ''),
+        feature.name === name && parseGoBoolean(values.get(feature.legacyFlag ?? '') ?? ''),
     );
   if (isEnabled('LeaseCheckpointPersist') && !isEnabled('LeaseCheckpoint')) {
     const requirement = 'requires enabling feature gate LeaseCheckpoint';
     throw new Refused(1, `enabling feature gate LeaseCheckpointPersist ${requirement}`);
   }
-  return changedFeatures(text).map(({ name, value, idle, missing }) => {
+  return changedFeatures(text).map(({ name, value, noEffectReason, unsupportedReason }) => {
     const flag = `--feature-gates=${name}=${value}`;
-    if (missing === undefined) return `${flag} has no effect: ${idle ?? ''}`;
-    throw new Refused(1, `${flag} is not supported: ${missing}. Remove it`);
+    if (unsupportedReason === undefined) return `${flag} has no effect: ${noEffectReason ?? ''}`;
+    throw new Refused(1, `${flag} is not supported: ${unsupportedReason}. Remove it`);
   });
 }
 
 /** Converts the collected flag values to a typed configuration. */
-function convert(program: Program, collected: CollectedFlags) {
+function buildConfig(program: Program, collected: CollectedFlags) {
   const settings = createSettings(collected);
   const warnings = [...collected.warnings];
   return {
@@ -216,7 +216,7 @@ function readLimits({ number }: Settings): RequestLimits {
   };
 }
 
-function check({ given }: CollectedFlags, config: ServerConfig): void {
+function validateConfig({ given }: CollectedFlags, config: ServerConfig): void {
   checkCorralFlags(config);
   const { heartbeatMs, electionMs, discovery, discoveryFallback, proxy } = config;
   checkBootstrapFlags(given, config);

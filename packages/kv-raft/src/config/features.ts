@@ -8,11 +8,11 @@ export type Feature = {
   readonly isOnByDefault: boolean;
   readonly stage: 'Alpha' | 'Beta';
   /** The equivalent flag in etcd 3.5. */
-  readonly formerly?: string;
+  readonly legacyFlag?: string;
   /** Set if the gate has no effect in Corral, and says why. */
-  readonly idle?: string;
+  readonly noEffectReason?: string;
   /** Set if Corral does not support the gate, and says why. */
-  readonly missing?: string;
+  readonly unsupportedReason?: string;
 };
 
 export const corruptCheckReason =
@@ -28,49 +28,49 @@ export const features: readonly Feature[] = [
     name: 'InitialCorruptCheck',
     isOnByDefault: false,
     stage: 'Alpha',
-    formerly: 'experimental-initial-corrupt-check',
-    idle: corruptCheckReason,
+    legacyFlag: 'experimental-initial-corrupt-check',
+    noEffectReason: corruptCheckReason,
   },
   {
     name: 'CompactHashCheck',
     isOnByDefault: false,
     stage: 'Alpha',
-    formerly: 'experimental-compact-hash-check-enabled',
-    idle: corruptCheckReason,
+    legacyFlag: 'experimental-compact-hash-check-enabled',
+    noEffectReason: corruptCheckReason,
   },
   {
     name: 'LeaseCheckpoint',
     isOnByDefault: false,
     stage: 'Alpha',
-    formerly: 'experimental-enable-lease-checkpoint',
-    idle: leaseCheckpointReason,
+    legacyFlag: 'experimental-enable-lease-checkpoint',
+    noEffectReason: leaseCheckpointReason,
   },
   {
     name: 'LeaseCheckpointPersist',
     isOnByDefault: false,
     stage: 'Alpha',
-    formerly: 'experimental-enable-lease-checkpoint-persist',
-    idle: leaseCheckpointReason,
+    legacyFlag: 'experimental-enable-lease-checkpoint-persist',
+    noEffectReason: leaseCheckpointReason,
   },
   {
     name: 'StopGRPCServiceOnDefrag',
     isOnByDefault: false,
     stage: 'Alpha',
-    formerly: 'experimental-stop-grpc-service-on-defrag',
-    idle: noDatabaseReason,
+    legacyFlag: 'experimental-stop-grpc-service-on-defrag',
+    noEffectReason: noDatabaseReason,
   },
   {
     name: 'TxnModeWriteWithSharedBuffer',
     isOnByDefault: true,
     stage: 'Beta',
-    formerly: 'experimental-txn-mode-write-with-shared-buffer',
-    idle: noDatabaseReason,
+    legacyFlag: 'experimental-txn-mode-write-with-shared-buffer',
+    noEffectReason: noDatabaseReason,
   },
   {
     name: 'SetMemberLocalAddr',
     isOnByDefault: false,
     stage: 'Alpha',
-    missing: 'the operating system chooses the source address of peer connections',
+    unsupportedReason: 'the operating system chooses the source address of peer connections',
   },
 ];
 
@@ -112,9 +112,9 @@ export function readFeatures(text: string): ReadonlyMap<string, boolean> {
 /** Returns the names of the enabled features. `flagValue` returns the value of a flag, or '' if it is not set. */
 export function enabledFeatures(flagValue: (flag: string) => string): ReadonlySet<string> {
   const requestedGates = readFeatures(flagValue('feature-gates'));
-  const isOn = ({ name, formerly, isOnByDefault }: Feature): boolean =>
+  const isOn = ({ name, legacyFlag, isOnByDefault }: Feature): boolean =>
     requestedGates.get(name) ??
-    parseGoBoolean(formerly === undefined ? '' : flagValue(formerly)) ??
+    parseGoBoolean(legacyFlag === undefined ? '' : flagValue(legacyFlag)) ??
     isOnByDefault;
   return new Set(features.filter(isOn).map(({ name }) => name));
 }

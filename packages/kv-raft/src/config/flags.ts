@@ -36,18 +36,18 @@ type UngroupedFlag = Omit<Flag, 'group'>;
 function flag(
   name: string,
   kind: FlagKind,
-  fallback: string,
+  defaultValue: string,
   help: string,
   extras: FlagExtras = {},
 ): UngroupedFlag {
-  return { name, kind, fallback, help, ...extras };
+  return { name, kind, fallback: defaultValue, help, ...extras };
 }
 
 /** Defines a flag that etcd 3.5 names `experimental-NAME`, and that accepts both names. */
 function formerlyExperimental(
-  ...[name, kind, fallback, help, extras]: Parameters<typeof flag>
+  ...[name, kind, defaultValue, help, extras]: Parameters<typeof flag>
 ): UngroupedFlag {
-  return { ...flag(name, kind, fallback, help, extras), formerly: `experimental-${name}` };
+  return { ...flag(name, kind, defaultValue, help, extras), formerly: `experimental-${name}` };
 }
 
 /** Defines formerly experimental flags that have no effect in Corral, all for the same reason. */
@@ -242,8 +242,8 @@ const clusteringFlags = group('clustering', [
       ['user', 'text', '', 'v3 discovery: user, or user:password'],
       ['password', 'text', '', 'v3 discovery: password'],
     ] as const
-  ).map(([name, kind, fallback, help]) =>
-    flag(`discovery-${name}`, kind, fallback, help, v3DiscoveryUnused),
+  ).map(([name, kind, defaultValue, help]) =>
+    flag(`discovery-${name}`, kind, defaultValue, help, v3DiscoveryUnused),
   ),
   flag('discovery-srv', 'text', '', 'DNS domain whose SRV records list the members'),
   flag('discovery-srv-name', 'text', '', 'suffix of the SRV record names'),
@@ -495,12 +495,12 @@ const newerFlags = group('newer', [
 ]);
 
 const olderFlags = group('older', [
-  ...features.flatMap(({ name, formerly, isOnByDefault, idle: reason }) =>
-    formerly === undefined
+  ...features.flatMap(({ name, legacyFlag, isOnByDefault, noEffectReason: reason }) =>
+    legacyFlag === undefined
       ? []
       : [
           flag(
-            formerly,
+            legacyFlag,
             'boolean',
             String(isOnByDefault),
             `etcd 3.5 flag for the feature gate ${name}`,

@@ -29,7 +29,7 @@ export async function acquireDataDir(options: DataDirOptions, onLost?: OnLost): 
       const isFull = error instanceof DiskError && isOutOfSpace(error.cause);
       if (!isFull || inspectDataDir(dataDir).content !== 'member') throw error;
     }
-    if (await freeSpace(options)) continue;
+    if (await freeSpaceForLocks(options)) continue;
     if (!hasWarned)
       logger.warn('disk is full: the member will start when space is available', { dataDir });
     await clock.sleep(spacePollIntervalMs);
@@ -40,7 +40,7 @@ export async function acquireDataDir(options: DataDirOptions, onLost?: OnLost): 
  * Tries to free disk space for the lock files, which are tiny but need an inode each. Removes the
  * marker of a dead lock holder and the reserve file. Returns false if there was no reserve file.
  */
-async function freeSpace(options: DataDirOptions): Promise<boolean> {
+async function freeSpaceForLocks(options: DataDirOptions): Promise<boolean> {
   const { dataDir, walDir = dataDir, fs = realDiskFs } = options;
   for (const dir of new Set([dataDir, walDir])) {
     await removeStaleMarker(lockName, { ...options, dir });

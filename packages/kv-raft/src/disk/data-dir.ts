@@ -70,7 +70,7 @@ const versionMarkerName = `needs-corral-${firstVersionWithV3}`;
 export function inspectDataDir(dataDir: string): {
   readonly content: DataDirContent;
   /** Directory entries that belong to neither a member nor a proxy. */
-  readonly foreign: readonly string[];
+  readonly unknownFiles: readonly string[];
 } {
   let names: string[] = [];
   try {
@@ -89,10 +89,12 @@ export function inspectDataDir(dataDir: string): {
     'taken-over.json',
     versionMarkerName,
   ];
-  const foreign = names.filter((name) => !knownNames.includes(name) && !name.startsWith(lockName));
+  const unknownFiles = names.filter(
+    (name) => !knownNames.includes(name) && !name.startsWith(lockName),
+  );
   const content =
     hasMember && hasProxy ? 'both' : hasMember ? 'member' : hasProxy ? 'proxy' : 'empty';
-  return { content, foreign };
+  return { content, unknownFiles };
 }
 
 /** Creates the directory (mode 0700) and locks it. Throws DiskError. */
@@ -257,7 +259,11 @@ async function openFiles(
   const memberDir = join(dataDir, 'member');
   const walDir = options.walDir ?? join(memberDir, 'wal');
   const snapDir = join(memberDir, 'snap');
-  const { replay, snapshot, entries } = await readFiles(fs, { walDir, snapDir }, logger);
+  const { replay, snapshot, entries } = await recoverLogAndSnapshot(
+    fs,
+    { walDir, snapDir },
+    logger,
+  );
   const { identity, tail, hardState, markers, segments } = replay;
   const snapshotIndex = snapshot?.meta.index ?? 0;
   // Sync the directories, in case the previous process was killed before it did. A file can be lost
@@ -313,7 +319,7 @@ async function openFiles(
 }
 
 /** Reads the log and the snapshot that it continues from, and cleans up any partial writes left by a crash. */
-async function readFiles(
+async function recoverLogAndSnapshot(
   fs: DiskFs,
   { walDir, snapDir }: { readonly walDir: string; readonly snapDir: string },
   logger: Logger,

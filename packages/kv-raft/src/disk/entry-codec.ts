@@ -61,7 +61,7 @@ export function encodeEntries(entries: readonly Entry[]): Buffer {
 }
 
 /** Caches `block`, such as one received from a peer, as the encoding of `entries`. */
-export function rememberBlock(entries: readonly Entry[], block: Buffer): void {
+export function cacheBlock(entries: readonly Entry[], block: Buffer): void {
   const first = entries[0];
   if (first === undefined) return;
   receivedBlocks.set(first, { count: entries.length, last: entries.at(-1), block });

@@ -2,7 +2,7 @@
 // member needs only the last few thousand of several hundred thousand entries, so only those are
 // decoded.
 import type { Entry } from '@corral/raft';
-import { decodeEntries, readBlockRange, rememberBlock } from './entry-codec.js';
+import { decodeEntries, readBlockRange, cacheBlock } from './entry-codec.js';
 
 type Run = { readonly firstIndex: number; count: number; readonly block: Buffer };
 
@@ -67,7 +67,7 @@ export class LoggedEntries {
     return neededRuns.reverse().flatMap(({ firstIndex, count, block }) => {
       const detached = detachBlock(block);
       const entries = decodeEntries(detached);
-      rememberBlock(entries, detached);
+      cacheBlock(entries, detached);
       return entries.slice(Math.max(0, firstWanted - firstIndex), count);
     });
   }

@@ -61,14 +61,14 @@ const flagPrevValue = 32;
 export function encodeRequest(id: RequestId, request: Request): Buffer {
   switch (request.kind) {
     case 'barrier':
-      return startRequest(id, request.kind, 0);
+      return allocateRequest(id, request.kind, 0);
     case 'expire': {
-      const bytes = startRequest(id, request.kind, 8);
+      const bytes = allocateRequest(id, request.kind, 8);
       bytes.writeDoubleBE(request.now, headerBytes);
       return bytes;
     }
     case 'v3': {
-      const bytes = startRequest(id, request.kind, 1 + request.bytes.length);
+      const bytes = allocateRequest(id, request.kind, 1 + request.bytes.length);
       bytes.writeUInt8(request.type, headerBytes);
       bytes.set(request.bytes, headerBytes + 1);
       return bytes;
@@ -165,7 +165,7 @@ function encodeWrite(id: RequestId, command: WriteCommand): Buffer {
   const pathBytes = Buffer.byteLength(command.path);
   const prevBytes = prevValue === undefined ? 0 : Buffer.byteLength(prevValue);
   const valueBytes = Buffer.byteLength(command.value);
-  const bytes = startRequest(id, command.kind, 25 + pathBytes + prevBytes + valueBytes);
+  const bytes = allocateRequest(id, command.kind, 25 + pathBytes + prevBytes + valueBytes);
   const flags =
     (command.dir ? flagDir : 0) |
     (command.refresh ? flagRefresh : 0) |
@@ -215,7 +215,7 @@ function encodeDelete(id: RequestId, command: DeleteCommand): Buffer {
   const prevValue = compare?.prevValue;
   const pathBytes = Buffer.byteLength(command.path);
   const prevBytes = prevValue === undefined ? 0 : Buffer.byteLength(prevValue);
-  const bytes = startRequest(id, command.kind, 17 + pathBytes + prevBytes);
+  const bytes = allocateRequest(id, command.kind, 17 + pathBytes + prevBytes);
   const flags =
     (command.kind === 'delete' && command.dir ? flagDir : 0) |
     (command.kind === 'delete' && command.recursive ? flagRecursive : 0) |
@@ -248,7 +248,7 @@ function readKind(bytes: Buffer): (typeof kinds)[number] {
   return kind;
 }
 
-function startRequest(id: RequestId, kind: (typeof kinds)[number], bodyBytes: number): Buffer {
+function allocateRequest(id: RequestId, kind: (typeof kinds)[number], bodyBytes: number): Buffer {
   const bytes = Buffer.allocUnsafe(headerBytes + bodyBytes);
   bytes.writeUInt8(kinds.indexOf(kind), 0);
   bytes.writeDoubleBE(id.session, 1);

@@ -74,7 +74,7 @@ export function hasExtraSections(firstChunk: Uint8Array): boolean {
 export class StateReader {
   readonly header: SnapshotHeader;
   readonly #chunks: Iterator<Uint8Array>;
-  #ended = false;
+  #isExhausted = false;
 
   constructor(chunks: Iterable<Uint8Array>) {
     this.#chunks = chunks[Symbol.iterator]();
@@ -88,7 +88,7 @@ export class StateReader {
 
   /** Yields the remaining sections. Chunks that the caller does not read are skipped. */
   *remainingSections(): Generator<{ readonly tag: string; readonly chunks: Iterable<Uint8Array> }> {
-    while (!this.#ended) {
+    while (!this.#isExhausted) {
       const next = this.#chunks.next();
       if (next.done === true) throw unreadableError('it ends before the name of a section');
       const section = this.#readSection();
@@ -103,7 +103,7 @@ export class StateReader {
   *#readSection(): Generator<Uint8Array, undefined> {
     for (;;) {
       const next = this.#chunks.next();
-      this.#ended = next.done === true;
+      this.#isExhausted = next.done === true;
       if (next.done === true) return;
       if (next.value.length === 0 && this.header.format === formats.sections) return;
       yield next.value;

@@ -121,7 +121,7 @@ export class Wal {
       // On a full disk, fail instead of waiting. Without its marker, the snapshot is just ignored,
       // and the log keeps the entries that it covers.
       await this.#write('fail', recordType.snapshotMarker, encodeMarker(marker));
-      this.#rememberMarker(marker);
+      this.#addRecentMarker(marker);
     });
   }
 
@@ -188,13 +188,13 @@ export class Wal {
     this.#hardState = batch.hardState ?? this.#hardState;
     if (batch.installed !== undefined) {
       this.#lastIndex = batch.installed.index;
-      this.#rememberMarker({ index: batch.installed.index, term: batch.installed.term });
+      this.#addRecentMarker({ index: batch.installed.index, term: batch.installed.term });
     }
     const lastEntry = batch.runs.at(-1)?.at(-1);
     if (lastEntry !== undefined) this.#lastIndex = lastEntry.index;
   }
 
-  #rememberMarker(marker: SnapshotMarker): void {
+  #addRecentMarker(marker: SnapshotMarker): void {
     this.#recentMarkers = [...this.#recentMarkers, marker].slice(-retainedMarkersMax);
   }
 

@@ -45,8 +45,8 @@ export async function runRestore(
   }
   const { values } = parsed.flags;
   const isEnabled = (flag: string): boolean => parseGoBoolean(values.get(flag) ?? '') === true;
-  const bumpBy = values.get(bumpFlag) ?? '0';
-  const problem = validateBump(bumpBy, isEnabled(markCompactedFlag));
+  const bumpText = values.get(bumpFlag) ?? '0';
+  const problem = validateBump(bumpText, isEnabled(markCompactedFlag));
   if (problem !== undefined) {
     stderr(`${problem}\n`);
     return 2;
@@ -60,7 +60,7 @@ export async function runRestore(
     await restoreSnapshot({
       path,
       skipsHash: isEnabled(skipHashFlag),
-      bumpRevision: Number(bumpBy),
+      bumpRevision: Number(bumpText),
       config: {
         name,
         dataDir: flagValue('data-dir') ?? `${name}.etcd`,
@@ -86,13 +86,13 @@ export async function runRestore(
  * Returns an error message if --bump-revision is invalid. As in etcd, it must be used together with
  * --mark-compacted, because the skipped revisions cannot be read.
  */
-function validateBump(text: string, isCompacted: boolean): string | undefined {
+function validateBump(text: string, markCompacted: boolean): string | undefined {
   const max = 2 ** 52;
   if (!/^\d+$/.test(text) || Number(text) > max) {
     return `invalid value "${text}" for --${bumpFlag}: must be a number from 0 to ${max}`;
   }
-  if (Number(text) > 0 === isCompacted) return undefined;
-  return isCompacted
+  if (Number(text) > 0 === markCompacted) return undefined;
+  return markCompacted
     ? `--${markCompactedFlag} needs --${bumpFlag} N: the number to add to the revision, such as 1000000000`
     : `--${bumpFlag} needs --${markCompactedFlag}: watches from the old cluster are canceled only if ` +
         'the earlier revisions are compacted';

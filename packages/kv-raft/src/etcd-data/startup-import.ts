@@ -19,7 +19,7 @@ import {
   createImportRecord,
 } from './import-checks.js';
 import type { ImportRecord } from './import-checks.js';
-import { hasV3Keys, resolveMemberDirs, formatEtcdName, readEtcdData } from './state.js';
+import { hasV3Data, resolveMemberDirs, formatEtcdName, readEtcdData } from './state.js';
 import type { EtcdData, ReadV3 } from './state.js';
 
 /** The file in the new directory that records how much of etcd's log was imported. */
@@ -38,7 +38,7 @@ export async function importEtcdDataDir(options: StartOptions): Promise<MemberDi
     const record = readImportRecord(dataDir);
     if (record !== undefined) await rejectChangedSource(config, dataDir, record, logger);
     const wasV3Skipped = config.enableV3 && record?.hasV3 !== true;
-    if (wasV3Skipped && hasV3Keys(join(resolveMemberDirs(config).snap, 'db'))) {
+    if (wasV3Skipped && hasV3Data(join(resolveMemberDirs(config).snap, 'db'))) {
       logger.warn(
         `${dataDir} was created without the v3 keys in ${config.dataDir}. To import them ` +
           `as well, move ${dataDir} away; this discards everything that was written to it`,

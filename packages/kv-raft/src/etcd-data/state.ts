@@ -201,7 +201,7 @@ async function readFiles(
   const version = toMajorMinor(state.members.clusterVersion);
   rejectNewerVersion(dirs, version);
   const database = findDatabase(snap, snapshot?.index ?? 0);
-  const hasV3 = state.v3Requests > 0 || hasV3Keys(database);
+  const hasV3 = state.v3Requests > 0 || hasV3Data(database);
   if (hasV3 && readV3 === undefined) {
     logger.warn(
       `${dirs.dataDir} also contains v3 keys, which are not imported: read them with ` +
@@ -246,7 +246,7 @@ const v3Buckets = ['key', 'lease', 'authUsers', 'authRoles'];
  * Whether an etcd 3 database has keys or any other v3 data. Also false if the database is missing
  * or unreadable.
  */
-export function hasV3Keys(path: string): boolean {
+export function hasV3Data(path: string): boolean {
   try {
     using database = new DatabaseReader(path, { skipsHash: true });
     const hasAny = v3Buckets.some((bucket) => database.pairs(bucket).next().done !== true);

@@ -74,14 +74,14 @@ export function readV3Data(
     if (type !== 0 || index <= appliedIndex || data.length === 0) continue;
     const logged = decodeLoggedCommand(data);
     if (logged === undefined) continue;
-    if (logged.user !== undefined) {
+    if (logged.userWithoutHash !== undefined) {
       // The database may already have this user and the password hash. Up to etcd 3.3, its applied
       // index (`consistent_index`) does not advance for changes to users.
-      if (machine.auth.user(logged.user) !== undefined) continue;
+      if (machine.auth.user(logged.userWithoutHash) !== undefined) continue;
       const dataDir = path.replace(/\/member\/snap\/db$/, '');
       throw new EtcdDataError(
         'E_ETCD_DAMAGED',
-        `the user ${logged.user} was added just before the etcd in ${dataDir} was killed, ` +
+        `the user ${logged.userWithoutHash} was added just before the etcd in ${dataDir} was killed, ` +
           'so the password hash was not saved. Start that etcd once more and stop it with ' +
           'SIGTERM',
       );
@@ -101,7 +101,7 @@ function* readKeyVersions(database: DatabaseReader) {
 type LoggedCommand = {
   readonly command: V3Command;
   /** Set if the command has a plaintext password instead of a hash. Names the user whose password it is. */
-  readonly user?: string;
+  readonly userWithoutHash?: string;
 };
 
 /**
@@ -123,7 +123,7 @@ function decodeLoggedCommand(data: Buffer): LoggedCommand | undefined {
       );
       return {
         command: wrapWithSender(caller, { type, bytes }),
-        ...(password === '' ? {} : { user: name }),
+        ...(password === '' ? {} : { userWithoutHash: name }),
       };
     }
   }

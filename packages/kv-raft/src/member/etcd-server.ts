@@ -69,12 +69,12 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
   readonly #gate: FeatureGate;
   readonly #knownPeers: KnownPeers;
   /** When the current connection to each peer was established. */
-  readonly #upSince = new Map<NodeId, number>();
+  readonly #connectedSince = new Map<NodeId, number>();
   readonly #connectionUptime: ConnectionUptime;
   /** Peers whose process has exited. */
   readonly #exitedPeers = new Set<NodeId>();
   #isStarted = false;
-  #stopping = false;
+  #isStopping = false;
 
   /**
    * Components are created in dependency order, and use callbacks to reach those created later. The
@@ -89,7 +89,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     const timeoutMs = requestTimeoutMs(electionTimeoutMs);
     const timing = failoverTiming(options.failover, electionTimeoutMs);
     const schedule = this.#schedule;
-    this.#options = { ...options, recovered: withoutContent(recovered) };
+    this.#options = { ...options, recovered: withoutSnapshotAndLog(recovered) };
     this.clusterId = recovered.identity.clusterId;
     this.memberId = self;
     this.stats = new RaftStats(clock, { heartbeatMs: options.tickMs, metrics });
@@ -172,13 +172,13 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     this.#changes = changes;
 
     // Set up request forwarding to the leader, and failover for when the leader is lost.
-    const upSince = this.#upSince;
+    const connectedSince = this.#connectedSince;
     const failoverDependencies = {
       clock,
       core,
       electionTimeoutMs,
       leadership,
-      upSince,
+      connectedSince,
       proposals,
       changes,
       reads,
@@ -245,7 +245,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
       stats: this.stats,
       linkTo: (id) => {
         if (this.#exitedPeers.has(id)) return 'ended';
-        return transport.isSilent?.(id) === true ? 'silent' : (upSince.get(id) ?? 'silent');
+        return transport.isSilent?.(id) === true ? 'silent' : (connectedSince.get(id) ?? 'silent');
       },
       isPublished: () => this.#housekeeping.isPublished,
       isDiskFull: () => this.#fullDisk.isFull,
@@ -288,18 +288,18 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
    * election timeout. Resolves when another member is the leader, or after `timeoutMs`.
    */
   async handOver(timeoutMs: number): Promise<void> {
-    this.#stopping = true;
+    this.#isStopping = true;
     // The `etcd` failover mode imitates etcd, which picks the longest-connected peer, checks for a
     // new leader once per tick, and keeps serving clients in the meantime.
     const { failover, tickMs } = this.#options;
     const transferOptions =
-      failover === 'etcd' ? { upSince: this.#upSince, pollIntervalMs: tickMs } : {};
+      failover === 'etcd' ? { connectedSince: this.#connectedSince, pollIntervalMs: tickMs } : {};
     await this.#transferLeadership(timeoutMs, transferOptions);
   }
 
   /** Stops everything except the storage. Pending requests fail. */
   async close(): Promise<void> {
-    this.#stopping = true;
+    this.#isStopping = true;
     this.#knownPeers.close();
     this.#failAll();
     this.#host.close();
@@ -378,8 +378,8 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
   }
 
   onFatal(error: unknown): void {
-    if (this.#stopping) return;
-    this.#stopping = true;
+    if (this.#isStopping) return;
+    this.#isStopping = true;
     this.#host.close();
     this.#failAll();
     this.#options.onFatal(error);
@@ -474,7 +474,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
 
   onPeerUp(node: NodeId, level?: number): void {
     this.#options.logger.info('peer is connected', { peer: node });
-    this.#upSince.set(node, this.#options.clock.now());
+    this.#connectedSince.set(node, this.#options.clock.now());
     this.#connectionUptime.onPeerUp(node);
     this.#exitedPeers.delete(node);
     if (level !== undefined) this.#gate.onPeerUp(node, level);
@@ -485,7 +485,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
 
   onPeerDown(node: NodeId, reason: PeerDownReason): void {
     this.#options.logger.info('peer is gone', { peer: node, reason });
-    this.#upSince.delete(node);
+    this.#connectedSince.delete(node);
     this.#connectionUptime.onPeerDown(node, reason);
     this.#gate.onPeerDown(node);
     this.stats.onUnreachable(node);
@@ -524,7 +524,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     timeoutMs: number,
     transferOptions: Pick<
       Parameters<typeof transferLeadership>[0],
-      'upSince' | 'pollIntervalMs'
+      'connectedSince' | 'pollIntervalMs'
     > = {},
   ): Promise<void> {
     const { clock } = this.#options;
@@ -545,7 +545,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
   #campaignEarly(): void {
     const { leader, role } = this.#core;
     const hasSeenLeader = this.#leadership.hasSeenLeader || leader !== undefined;
-    if (hasSeenLeader || this.#stopping || role !== 'follower') return;
+    if (hasSeenLeader || this.#isStopping || role !== 'follower') return;
     const connected = (id: NodeId): boolean => this.transport.connected(id);
     if (!shouldCampaignFirst(this.memberId, this.#core.voters, connected)) return;
     this.#core.campaign();
@@ -557,6 +557,6 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
  * machine and the Raft log hold that data, and a second copy would double the memory use of a large
  * store.
  */
-function withoutContent({ entries, ...rest }: RecoveredState): RecoveredState {
+function withoutSnapshotAndLog({ entries, ...rest }: RecoveredState): RecoveredState {
   return { ...rest, snapshot: undefined, entries: entries.slice(-1) };
 }

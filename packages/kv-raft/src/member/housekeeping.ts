@@ -121,7 +121,7 @@ export class Housekeeping {
       localMember.clientUrls.join() === sortedUrls.join() &&
       areCapabilitiesPublished
     ) {
-      if (!this.#hasCheckedUrls) this.#warnOfSharedUrls(sortedUrls);
+      if (!this.#hasCheckedUrls) this.#warnAboutSharedUrls(sortedUrls);
       this.#hasCheckedUrls = true;
       this.#isPublished = true;
       return;
@@ -143,7 +143,7 @@ export class Housekeeping {
    * Warns if another member advertises one of these URLs. Requests and health checks could then
    * reach the wrong member.
    */
-  #warnOfSharedUrls(clientUrls: readonly string[]): void {
+  #warnAboutSharedUrls(clientUrls: readonly string[]): void {
     const { memberId, applier } = this.#options;
     for (const other of applier.members.list()) {
       const shared = clientUrls.filter((url) => other.clientUrls.includes(url));

@@ -6,7 +6,7 @@ import {
   decodeEntries,
   encodeEntries,
   readUint64,
-  rememberBlock,
+  cacheBlock,
   writeUint64,
 } from '../disk/entry-codec.js';
 import type { HostMessage } from './transport.js';
@@ -294,7 +294,7 @@ function readBlock(bytes: Buffer): readonly Entry[] {
   // shared with other frames. This copy is later written to the WAL as is.
   const block = Buffer.from(bytes);
   const entries = decodeEntries(block);
-  rememberBlock(entries, block);
+  cacheBlock(entries, block);
   return entries;
 }
 

@@ -59,7 +59,7 @@ export class Link {
   #readTimeoutMs: number;
   #lastSentAt: number;
   #corked: CorkedBatch | undefined;
-  #closed = false;
+  #isClosed = false;
   #destroyReason: string | undefined;
   #timedOut = false;
   sentMessages = 0;
@@ -84,7 +84,7 @@ export class Link {
   }
 
   get closed(): boolean {
-    return this.#closed;
+    return this.#isClosed;
   }
 
   get lastReceivedAt(): number {
@@ -102,7 +102,7 @@ export class Link {
    * costs much more than its bytes.
    */
   send(frames: readonly Encoded[]): void {
-    if (this.#closed) return;
+    if (this.#isClosed) return;
     const { socket, clock, metrics } = this.#options;
     this.#lastSentAt = clock.now();
     if (this.#corked === undefined) {
@@ -149,7 +149,7 @@ export class Link {
   }
 
   #onData(chunk: Buffer): void {
-    if (this.#closed) return;
+    if (this.#isClosed) return;
     this.#lastReceivedAt = this.#options.clock.now();
     this.#readTimeoutMs = this.#options.silenceMs;
     this.receivedBytes += chunk.length;
@@ -163,7 +163,7 @@ export class Link {
   }
 
   #onFrame(type: number, payload: Buffer): void {
-    if (this.#closed || type === frameType.ping) return;
+    if (this.#isClosed || type === frameType.ping) return;
     this.receivedMessages += 1;
     this.#options.onFrame(type, payload);
   }
@@ -185,8 +185,8 @@ export class Link {
   }
 
   #close(reason: string): void {
-    if (this.#closed) return;
-    this.#closed = true;
+    if (this.#isClosed) return;
+    this.#isClosed = true;
     this.#timer.cancel();
     discardSocket(this.#options.socket);
     const closedByPeer = this.#destroyReason === undefined;

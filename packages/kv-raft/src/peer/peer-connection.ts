@@ -59,7 +59,7 @@ export class PeerConnection {
   /** The ID of the connection attempt that the peer abandoned when both sides last dialed at once. */
   #peerAbandonedDial: number | undefined;
   #redialTimer: Timer | undefined;
-  #closed = false;
+  #isClosed = false;
   #failures = 0;
   #lastLoggedReason = '';
   /**
@@ -121,10 +121,10 @@ export class PeerConnection {
       level,
       dial,
     }: { readonly rest: Buffer; readonly level: number; readonly dial: number | undefined },
-    respond: (respond: HelloResponse) => void,
+    respond: (response: HelloResponse) => void,
   ): void {
     const { id, self } = this.#options;
-    if (this.#closed) {
+    if (this.#isClosed) {
       discardSocket(socket);
       return;
     }
@@ -178,7 +178,7 @@ export class PeerConnection {
   }
 
   close(): void {
-    this.#closed = true;
+    this.#isClosed = true;
     this.#abandonDial();
     this.#link?.destroy('this server is shutting down');
   }
@@ -200,7 +200,7 @@ export class PeerConnection {
 
   #dial(): void {
     const url = this.#urls[this.#nextUrlIndex % Math.max(1, this.#urls.length)];
-    if (this.#closed || this.#link !== undefined || this.#dialingSocket !== undefined) return;
+    if (this.#isClosed || this.#link !== undefined || this.#dialingSocket !== undefined) return;
     if (url === undefined) return;
     const {
       id: to,
@@ -297,7 +297,7 @@ export class PeerConnection {
   }
 
   #dialLater(afterMs = this.#redialBackoff.next()): void {
-    if (this.#closed || this.#link !== undefined) return;
+    if (this.#isClosed || this.#link !== undefined) return;
     this.#redialTimer?.cancel();
     this.#redialTimer = this.#options.clock.setTimer(afterMs, () => {
       this.#redialTimer = undefined;
@@ -360,7 +360,7 @@ export class PeerConnection {
     if (this.#link !== link) return;
     this.#recordClosedLink(link);
     this.#link = undefined;
-    if (this.#closed) return;
+    if (this.#isClosed) return;
     const { logger, clock, onDown } = this.#options;
     logger.debug('connection to a peer closed', { reason: info.reason });
     this.#closedByPeer = info.closedByPeer;

@@ -83,7 +83,7 @@ export class PeerTransport implements Transport {
   readonly #snapshotTransfers = new Map<NodeId, AbortController>();
   #addresses = new Map<NodeId, readonly string[]>();
   #removed: ReadonlySet<NodeId> = new Set();
-  #closed = false;
+  #isClosed = false;
   /** The lowest entry level that peers must support. */
   #levelMin: number = entryLevel.v2;
   #lastRejectionLoggedAt = -Infinity;
@@ -130,7 +130,7 @@ export class PeerTransport implements Transport {
   }
 
   setPeers(peers: readonly PeerAddress[]): void {
-    if (this.#closed) return;
+    if (this.#isClosed) return;
     this.#addresses = new Map(peers.map(({ id, peerUrls }) => [id, peerUrls]));
     for (const [id, connection] of this.#peers) {
       if (this.#addresses.has(id)) continue;
@@ -162,7 +162,7 @@ export class PeerTransport implements Transport {
   }
 
   async close(): Promise<void> {
-    this.#closed = true;
+    this.#isClosed = true;
     for (const controller of this.#snapshotTransfers.values())
       controller.abort(new Error('this server is shutting down'));
     for (const peer of this.#peers.values()) peer.close();
@@ -230,7 +230,7 @@ export class PeerTransport implements Transport {
 
   /** Routes a new connection to the peer protocol or to HTTP, depending on its first byte. */
   #onConnection(socket: Socket): void {
-    if (this.#closed) {
+    if (this.#isClosed) {
       discardSocket(socket);
       return;
     }
@@ -316,7 +316,7 @@ export class PeerTransport implements Transport {
     const { term, meta } = hello.snapshot;
     const { from } = hello;
     void receiveSnapshot({ socket, rest, meta, snapshots, logger }).then((stored) => {
-      if (!stored || this.#closed) return;
+      if (!stored || this.#isClosed) return;
       events.onSnapshot(from, { kind: 'snapshot', from, to: identity.memberId, term, meta });
     });
   }
@@ -404,7 +404,7 @@ export class PeerTransport implements Transport {
       if (arrived)
         this.#createMetrics(to)?.recordSent(frameType.snapshotEnd, clock.now() - startedAt);
       else this.#createMetrics(to)?.recordFailure(frameType.snapshotEnd);
-      if (!this.#closed) events.onSnapshotSent(to, arrived);
+      if (!this.#isClosed) events.onSnapshotSent(to, arrived);
     });
   }
 
@@ -419,7 +419,7 @@ export class PeerTransport implements Transport {
 }
 
 /** The OID of the extended key usage id-kp-serverAuth. (RFC 5280, 4.2.1.12) */
-const serverAuth = '1.3.6.1.5.5.7.3.1';
+const serverAuthOid = '1.3.6.1.5.5.7.3.1';
 
 /**
  * Checks that a certificate belongs to the member with these peer URLs, and returns the problem if
@@ -432,7 +432,7 @@ function checkMemberCertificate(
   peerUrls: readonly string[],
 ): string | undefined {
   const { ext_key_usage: usage } = certificate;
-  if (usage !== undefined && !usage.includes(serverAuth)) {
+  if (usage !== undefined && !usage.includes(serverAuthOid)) {
     return 'its certificate is for clients only; it needs both the serverAuth and clientAuth usages';
   }
   if (peerUrls.length === 0) return undefined;

@@ -264,7 +264,7 @@ describe('discovery against a real store', () => {
     await using store = await startSingleMember();
     await using directory = await temporaryDirectory();
     const url = await createToken(store.url, 2);
-    const killSwitch = new AbortController();
+    const abortController = new AbortController();
     const checkRegistered = async (): Promise<true | undefined> => {
       const nodes = parseV2Response(await get(url, '/v2/keys/tokens/T')).node?.nodes ?? [];
       return nodes.length === 1 ? true : undefined;
@@ -272,7 +272,7 @@ describe('discovery against a real store', () => {
 
     const first = joinDiscovery({
       ...discoveryOptions(url, directory.path),
-      signal: killSwitch.signal,
+      signal: abortController.signal,
     });
     await poll(checkRegistered, {
       what: 'the registration',
@@ -280,7 +280,7 @@ describe('discovery against a real store', () => {
       clock: systemClock,
     });
     const state = await readFile(join(directory.path, 'discovery.json'), 'utf8');
-    killSwitch.abort(new Error('killed'));
+    abortController.abort(new Error('killed'));
     await expect(first).rejects.toThrow();
     const restarted = joinDiscovery(discoveryOptions(url, directory.path));
     const second = joinDiscovery(discoveryOptions(url, join(directory.path, 'other'), 'n2', 2));

@@ -11,7 +11,7 @@ import { backUp } from '../../src/backup/backup.js';
 import { decodeChangeContext, encodeChangeContext } from '../../src/member/state/members.js';
 import type { RecoveredState } from '../../src/disk/storage.js';
 import { noopListener, takeSnapshot } from '../support/applier-helpers.js';
-import { planCluster } from '../support/etcd2.js';
+import { createMemberConfigs } from '../support/etcd2.js';
 import { sendForm, get, listMembers, parseV2Response } from '../support/exchange.js';
 import { startFromArgs, temporaryDirectory } from '../support/member.js';
 
@@ -22,7 +22,7 @@ function waitFor<T>(description: string, check: () => Promise<T | undefined>): P
 describe('-force-new-cluster on one of three members', () => {
   it('continues alone with its data and IDs, and treats the other members as removed', async () => {
     await using directory = await temporaryDirectory();
-    const [a, b, c] = await planCluster(directory.path, ['a', 'b', 'c']);
+    const [a, b, c] = await createMemberConfigs(directory.path, ['a', 'b', 'c']);
     const cluster = await Promise.all([a!, b!, c!].map(({ args }) => startFromArgs(args)));
     await waitFor('a write', async () => {
       const { status } = await sendForm(a!.url, 'PUT', '/v2/keys/kept', 'value=yes');
@@ -67,7 +67,7 @@ describe('-force-new-cluster on one of three members', () => {
 describe('-force-new-cluster on a backup', () => {
   it('restores the data under new IDs with the configured peer URLs', async () => {
     await using directory = await temporaryDirectory();
-    const [a] = await planCluster(directory.path, ['a']);
+    const [a] = await createMemberConfigs(directory.path, ['a']);
     const original = await startFromArgs(a!.args);
     await sendForm(a!.url, 'PUT', '/v2/keys/kept', 'value=yes');
     await original.stop({ graceMs: 1_000 });

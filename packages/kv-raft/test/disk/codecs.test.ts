@@ -7,7 +7,7 @@ import {
   encodeEntries,
   readBlockRange,
   readUint64,
-  rememberBlock,
+  cacheBlock,
   writeUint64,
 } from '../../src/disk/entry-codec.js';
 import { encodeRecord, readRecord, recordType } from '../../src/disk/record.js';
@@ -122,7 +122,7 @@ describe('entry blocks', () => {
     const block = Buffer.alloc(12);
 
     expect(decodeEntries(block)).toEqual([]);
-    expect(() => rememberBlock([], block)).not.toThrow();
+    expect(() => cacheBlock([], block)).not.toThrow();
   });
 
   it.each([

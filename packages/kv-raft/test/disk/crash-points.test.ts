@@ -8,7 +8,7 @@ import type { HardState } from '@corral/raft';
 import { describe, expect, it } from 'vitest';
 import type { RecoveredState } from '../../src/disk/storage.js';
 import { entries, entry, makeHardState, formatEntries } from '../support/entries.js';
-import { MachineStopped, MemoryDisk } from '../support/memory-disk.js';
+import { MachineStoppedError, MemoryDisk } from '../support/memory-disk.js';
 import type { CrashKind } from '../support/memory-disk.js';
 import {
   createStorage,
@@ -198,5 +198,5 @@ it('fails every operation once the simulated machine has stopped', () => {
   const disk = new MemoryDisk();
   disk.stopAt(1);
 
-  expect(() => disk.intercept({ kind: 'sync', path: '/' })).toThrow(MachineStopped);
+  expect(() => disk.intercept({ kind: 'sync', path: '/' })).toThrow(MachineStoppedError);
 });

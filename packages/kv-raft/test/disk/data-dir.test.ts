@@ -101,13 +101,13 @@ describe('data directory', () => {
     const dataDir = createTestDir();
     for (const name of [...names, '.corral-lock.7', 'lost+found']) mkdirSync(join(dataDir, name));
 
-    expect(inspectDataDir(dataDir)).toEqual({ content, foreign: ['lost+found'] });
+    expect(inspectDataDir(dataDir)).toEqual({ content, unknownFiles: ['lost+found'] });
   });
 
   it('counts as empty if it does not exist', () => {
     expect(inspectDataDir(join(createTestDir(), 'missing'))).toEqual({
       content: 'empty',
-      foreign: [],
+      unknownFiles: [],
     });
   });
 });

@@ -11,7 +11,12 @@ import {
 } from '../../src/disk/segment.js';
 import { createSnapshotFile } from '../../src/disk/snapshots.js';
 import { entries, entry, makeHardState, identity, formatEntries } from '../support/entries.js';
-import { MachineStopped, MemoryDisk, sectorBytes, systemError } from '../support/memory-disk.js';
+import {
+  MachineStoppedError,
+  MemoryDisk,
+  sectorBytes,
+  systemError,
+} from '../support/memory-disk.js';
 import {
   createStorage,
   openStorage,
@@ -707,7 +712,7 @@ describe('snapshots during recovery', () => {
     const disk = await createTwoSnapshots();
     const { storage } = await openStorage(disk, { maxSnapshots: 2 });
     disk.intercept = ({ kind, path }) => {
-      if (kind === 'write' && path.endsWith('.wal')) throw new MachineStopped('stopped');
+      if (kind === 'write' && path.endsWith('.wal')) throw new MachineStoppedError('stopped');
     };
     const thirdSnapshot = saveSnapshot(storage, { index: 10, term: 1 }, 'state at ten');
     await expect(thirdSnapshot).rejects.toMatchObject({ code: 'E_STORAGE_FAILED' });

@@ -4,7 +4,7 @@ import { describe, expect, it, vi } from 'vitest';
 import { catchUpEntries } from '../../src/disk/storage.js';
 import { lastSegment, findRecords, listSegments } from '../support/segments.js';
 import { entries, entry, makeHardState, formatEntries } from '../support/entries.js';
-import { MachineStopped, MemoryDisk } from '../support/memory-disk.js';
+import { MachineStoppedError, MemoryDisk } from '../support/memory-disk.js';
 import {
   createStorage,
   dataDir,
@@ -138,7 +138,7 @@ describe('WAL', () => {
   });
 
   it.each([
-    ['died before its sync', new MachineStopped('stopped')],
+    ['died before its sync', new MachineStoppedError('stopped')],
     ['exited on a failed sync', new Error('EIO')],
   ])('makes the last record durable at startup if the previous process %s', async (_, cause) => {
     const { disk, storage } = await openNewStorage();

@@ -64,12 +64,12 @@ describe('importData', () => {
     const path = toSourcePath(dataDir);
     const checksumsBefore = checksums(path);
 
-    const { facts, writeTo } = await importData(path, deps);
+    const { facts: summary, writeTo } = await importData(path, deps);
     const copyDir = join(createTestDir(), 'copy');
     await writeTo(copyDir);
     const imported = await readInitialData(copyDir, { skipsHash: false, ...deps });
 
-    expect(facts).toEqual({
+    expect(summary).toEqual({
       origin: 'etcd 3.6',
       v3: { ...v3Summary, revision },
       alarmsLeftOut: [],
@@ -92,19 +92,19 @@ describe('importData', () => {
     const path = join(createTestDir(), 'backup');
     writeFileSync(path, compress(readSnapshotBytes()));
 
-    const { facts } = await importData(path, deps);
+    const { facts: summary } = await importData(path, deps);
 
-    expect(facts).toMatchObject({ origin: 'etcd 3.5', v3: v3Summary });
+    expect(summary).toMatchObject({ origin: 'etcd 3.5', v3: v3Summary });
   });
 
   it('imports v2 keys and users', async () => {
     const dataDir = createTestDir();
     unpackFixture(dataDir);
 
-    const { facts } = await importData(dataDir, deps);
+    const { facts: summary } = await importData(dataDir, deps);
 
-    expect(facts).toMatchObject({ origin: 'etcd 3.4', v2: { keys: 9, users: 2 } });
-    expect(facts.v3).toBeUndefined();
+    expect(summary).toMatchObject({ origin: 'etcd 3.4', v2: { keys: 9, users: 2 } });
+    expect(summary.v3).toBeUndefined();
   });
 });
 

@@ -9,7 +9,7 @@ import { RecordingLog } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { backUp } from '../../src/backup/backup.js';
 import { importData } from '../../src/etcd-data/import-data.js';
-import { hasV3Keys, readEtcdData } from '../../src/etcd-data/state.js';
+import { hasV3Data, readEtcdData } from '../../src/etcd-data/state.js';
 import { Connection } from '../fuzz/compare.js';
 import { randomRequest } from '../fuzz/requests.js';
 import {
@@ -130,7 +130,7 @@ describe.runIf(hasEtcd)('importing from a real etcd 3.4', { concurrent: true }, 
     await readEtcdData({ dataDir }, log);
 
     const warning = `${dataDir} also contains v3 keys`;
-    expect(hasV3Keys(join(dataDir, 'member', 'snap', 'db'))).toBe(count > 0);
+    expect(hasV3Data(join(dataDir, 'member', 'snap', 'db'))).toBe(count > 0);
     expect(log.lines.filter(({ message }) => message.startsWith(warning))).toHaveLength(count && 1);
   });
 

@@ -69,20 +69,20 @@ export class Connection implements Disposable {
 /** Describes how two responses differ, or returns undefined if they are equivalent. */
 export function describeDifference(
   spec: RawRequest,
-  ours: FuzzResponse,
-  theirs: FuzzResponse,
+  corralResponse: FuzzResponse,
+  etcdResponse: FuzzResponse,
 ): string | undefined {
-  const [oursText = '', theirsText = ''] = [ours, theirs].map((response) =>
+  const [corralText = '', etcdText = ''] = [corralResponse, etcdResponse].map((response) =>
     JSON.stringify(toComparable(spec, response)),
   );
-  if (oursText === theirsText) return undefined;
+  if (corralText === etcdText) return undefined;
   const body = spec.body === undefined ? '' : ` ${spec.body.toString().slice(0, 200)}`;
   const sentHeaders = JSON.stringify(spec.headers).slice(0, 200);
   let commonLength = 0;
-  while (oursText[commonLength] === theirsText[commonLength]) commonLength += 1;
+  while (corralText[commonLength] === etcdText[commonLength]) commonLength += 1;
   const excerpt = (text: string): string =>
     text.slice(Math.max(0, commonLength - 100), commonLength + 100);
-  return `${spec.method} ${spec.path} ${sentHeaders}${body}\n  ours: ${excerpt(oursText)}\n  etcd: ${excerpt(theirsText)}`;
+  return `${spec.method} ${spec.path} ${sentHeaders}${body}\n  ours: ${excerpt(corralText)}\n  etcd: ${excerpt(etcdText)}`;
 }
 
 /**

@@ -17,7 +17,7 @@ console.log(`hostile clients: ${clientCount} (HOSTILE_CLIENTS; ${descriptorLimit
 // Use long Raft timeouts, so that a stall on a busy machine does not cause an election that the
 // test would blame on the clients.
 const longTimeoutArgs = ['-heartbeat-interval', '500', '-election-timeout', '10000'];
-const { plan } = sharedCluster(...longTimeoutArgs);
+const { members } = sharedCluster(...longTimeoutArgs);
 
 /** Opens `count` connections, round-robin across the members, and sends `text` on each. */
 async function dialMany(count: number, text: string): Promise<readonly Socket[]> {
@@ -27,7 +27,7 @@ async function dialMany(count: number, text: string): Promise<readonly Socket[]>
   });
   while (sockets.length < count) {
     const batch = Array.from({ length: Math.min(200, count - sockets.length) }, (_, i) => {
-      const { port } = new URL(plan[i % plan.length]!.url);
+      const { port } = new URL(members[i % members.length]!.url);
       const socket = connect(Number(port), '127.0.0.1');
       socket.on('error', () => undefined);
       socket.write(text);
@@ -43,15 +43,15 @@ async function dialMany(count: number, text: string): Promise<readonly Socket[]>
 function fetchMetric(name: string): Promise<readonly number[]> {
   const pattern = new RegExp(`^${name} (\\S+)$`, 'm');
   return Promise.all(
-    plan.map(async ({ url }) => Number(pattern.exec((await get(url, '/metrics')).body)?.[1])),
+    members.map(async ({ url }) => Number(pattern.exec((await get(url, '/metrics')).body)?.[1])),
   );
 }
 
 /** Sends `count` writes to each member. */
 async function writeEverywhere(count: number): Promise<void> {
-  for (let i = 0; i < count * plan.length; i += 1) {
+  for (let i = 0; i < count * members.length; i += 1) {
     const response = await sendForm(
-      plan[i % plan.length]!.url,
+      members[i % members.length]!.url,
       'PUT',
       '/v2/keys/other',
       `value=${i}`,
@@ -108,14 +108,14 @@ describe('a cluster under hostile clients', () => {
         what: 'all watchers',
       });
 
-      await sendForm(plan[0]!.url, 'PUT', '/v2/keys/seen', 'value=now');
+      await sendForm(members[0]!.url, 'PUT', '/v2/keys/seen', 'value=now');
       await poll(() => (notifiedCount === clientCount ? true : undefined), {
         ...pollOptions,
         what: 'the event',
       });
       const largeForm = `value=${'x'.repeat(1024 * 1024)}`;
       for (let i = 0; i < 16; i += 1)
-        await sendForm(plan[0]!.url, 'PUT', '/v2/keys/big', largeForm);
+        await sendForm(members[0]!.url, 'PUT', '/v2/keys/big', largeForm);
       // Clients that do not read are disconnected, and can resume by index.
       await poll(() => hasWatcherCount(0), {
         ...pollOptions,
@@ -128,7 +128,7 @@ describe('a cluster under hostile clients', () => {
       console.log(
         `hostile clients: memory grew by ${Math.round(growthBytes / 2 ** 20)} MiB per member`,
       );
-      expect(growthBytes).toBeLessThan(300 * 2 ** 20 + (clientCount / plan.length) * 40_000);
+      expect(growthBytes).toBeLessThan(300 * 2 ** 20 + (clientCount / members.length) * 40_000);
       expect(await fetchMetric('etcd_server_leader_changes_seen_total')).toEqual(leaderChanges);
     },
   );

@@ -88,12 +88,14 @@ describe('writes', () => {
     const cluster = startCluster(['a1']);
     const leader = await cluster.leader();
     await cluster.waitFor(cluster.write(leader, 'warm-up'));
-    const savedBefore = leader.storage.saved.length;
+    const savedBefore = leader.storage.savedBatches.length;
 
     const writes = Array.from({ length: 50 }, (_, i) => cluster.write(leader, `key-${i}`));
     await cluster.waitFor(Promise.all(writes));
 
-    const batches = leader.storage.saved.slice(savedBefore).filter(({ runs }) => runs.length > 0);
+    const batches = leader.storage.savedBatches
+      .slice(savedBefore)
+      .filter(({ runs }) => runs.length > 0);
     expect(batches).toHaveLength(1);
     expect(batches[0]?.runs.flat()).toHaveLength(50);
   });
@@ -409,8 +411,8 @@ describe('snapshots', () => {
     const leader = await cluster.leader();
     for (let i = 0; i < 50; i += 1)
       await cluster.waitFor(cluster.write(leader, 'key', `value ${i}`));
-    await cluster.until('two snapshots', () => leader.storage.committed[1]);
-    const { index = 0 } = leader.storage.committed[0] ?? {};
+    await cluster.until('two snapshots', () => leader.storage.committedSnapshots[1]);
+    const { index = 0 } = leader.storage.committedSnapshots[0] ?? {};
     expect(index).toBeGreaterThan(20);
     expect(index).toBeLessThan(30);
 
@@ -435,7 +437,7 @@ describe('snapshots', () => {
       await cluster.waitFor(cluster.write(cluster.member('a1'), 'key', `value ${i}`));
     }
     resume?.();
-    const meta = await cluster.until('a snapshot', () => storage.committed[0]);
+    const meta = await cluster.until('a snapshot', () => storage.committedSnapshots[0]);
 
     const restored = new Applier(noopListener);
     restored.restore(meta, storage.recover().snapshot?.chunks ?? []);
@@ -449,7 +451,7 @@ describe('snapshots', () => {
     const value = 'x'.repeat(1024 * 1024);
     for (let i = 0; i < 70; i += 1) await cluster.waitFor(cluster.write(leader, 'key', value));
 
-    const meta = await cluster.until('a snapshot', () => leader.storage.committed[0]);
+    const meta = await cluster.until('a snapshot', () => leader.storage.committedSnapshots[0]);
 
     const entries = leader.server.backend.counters().get('corral_raft_log_entries') ?? 0;
     expect(meta.index).toBeLessThan(80);
@@ -467,12 +469,12 @@ describe('snapshots', () => {
       );
       await cluster.waitFor(Promise.all(writes));
     }
-    await cluster.until('a snapshot', () => leader.storage.committed[1]);
+    await cluster.until('a snapshot', () => leader.storage.committedSnapshots[1]);
 
     const restarted = cluster.start(laggingMember.id, storage);
     await cluster.waitFor(restarted.server.backend.readBarrier());
 
-    expect(storage.saved.filter(({ installed }) => installed !== undefined)).toHaveLength(1);
+    expect(storage.savedBatches.filter(({ installed }) => installed !== undefined)).toHaveLength(1);
     expect(cluster.localValue(restarted, 'key-999')).toBe('value 11');
     expect(await cluster.waitFor(cluster.write(restarted, 'after'))).toMatchObject({ ok: true });
   });
@@ -539,7 +541,7 @@ describe('snapshots', () => {
     expect(attempts).toBe(3);
     leader.storage.beforeSnapshot = () => undefined;
     for (let i = 0; i < 25; i += 1) await cluster.waitFor(cluster.write(leader, 'key'));
-    await cluster.until('a snapshot', () => leader.storage.committed[0]);
+    await cluster.until('a snapshot', () => leader.storage.committedSnapshots[0]);
   });
 
   it('stop the member if they fail with an I/O error', async () => {

@@ -81,10 +81,10 @@ describe("a member's updates to its transport", () => {
     ]);
     const member = new MemberHarness({ v3: new Counter() });
     await member.becomeFollower();
-    const before = [...member.levels];
+    const before = [...member.requiredLevels];
     await member.receiveEntries([counterEntry(4)]);
 
-    expect([restarted.levels, before, member.levels]).toEqual([
+    expect([restarted.requiredLevels, before, member.requiredLevels]).toEqual([
       [entryLevel.v3],
       [],
       [entryLevel.v3],
@@ -105,7 +105,7 @@ describe("a member's updates to its transport", () => {
 
     const withRemovedPeer = ['b2 http://b2:2380', 'c3 '];
     expect(peerLists).toEqual([withRemovedPeer, withRemovedPeer, ['b2 http://b2:2380']]);
-    expect(member.removed).toEqual(['c3']);
+    expect(member.removedIds).toEqual(['c3']);
   });
 
   it('omits the member itself from the peer list when it is removed', async () => {
@@ -114,7 +114,7 @@ describe("a member's updates to its transport", () => {
     await member.receiveEntries([removalEntry(4, 'a1')], 4);
 
     expect(member.peerLists.at(-1)?.map(({ id }) => id)).toEqual(['b2', 'c3']);
-    expect(member.removed).toEqual(['a1']);
+    expect(member.removedIds).toEqual(['a1']);
   });
 
   it('closes the transport and cancels all timers on close', async () => {

@@ -364,10 +364,13 @@ describe('a starting member', () => {
         [4, 5].map((index) => setEntry(index, 'key', 'x')),
         5,
       );
-      const afterTwoEntries = member.storage.committed.length;
+      const afterTwoEntries = member.storage.committedSnapshots.length;
       await member.receiveEntries([setEntry(6, 'key', 'x')], 6);
 
-      expect([afterTwoEntries, member.storage.committed.length]).toEqual([0, expectedSnapshots]);
+      expect([afterTwoEntries, member.storage.committedSnapshots.length]).toEqual([
+        0,
+        expectedSnapshots,
+      ]);
     },
   );
 });
@@ -392,7 +395,7 @@ describe('a snapshot from the leader', () => {
     await installLeaderSnapshot(member);
 
     expect(member.peerLists.at(-1)?.map(({ id }) => id)).toEqual(['b2']);
-    expect([member.removed, member.levels]).toEqual([['c3'], [entryLevel.v3]]);
+    expect([member.removedIds, member.requiredLevels]).toEqual([['c3'], [entryLevel.v3]]);
   });
 
   it('may contain a pending write, so a later removal reports its outcome as unknown', async () => {
@@ -445,7 +448,7 @@ describe('a disk failure reported in the background', () => {
       transfer: false,
     });
 
-    expect(member.fatal).toEqual([error]);
+    expect(member.fatalErrors).toEqual([error]);
     expect(member.takeSent('voteReply')).toEqual([]);
   });
 
@@ -455,7 +458,7 @@ describe('a disk failure reported in the background', () => {
 
     member.storage.reportFailure(new Error('EIO'));
 
-    expect(member.fatal).toEqual([]);
+    expect(member.fatalErrors).toEqual([]);
   });
 });
 

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { silentLogger, systemClock } from '@corral/kit';
 import { runBackup } from '../../src/backup/backup-command.js';
 import { lockDataDir, openMember } from '../../src/disk/data-dir.js';
-import { planCluster, spawnEtcd2 } from '../support/etcd2.js';
+import { createMemberConfigs, spawnEtcd2 } from '../support/etcd2.js';
 import { sendForm, get, listMembers, parseV2Response } from '../support/exchange.js';
 import { waitForStartup, temporaryDirectory } from '../support/member.js';
 import { corralEtcdctl, run } from '../support/programs.js';
@@ -22,10 +22,10 @@ function etcdctl(endpoints: string, ...args: string[]): Promise<RunResult> {
 
 it('backs up a running member with etcdctl, without disturbing it', async () => {
   await using directory = await temporaryDirectory();
-  const [plan] = await planCluster(directory.path, ['one']);
-  await using etcd2 = spawnEtcd2(plan!.args);
-  await waitForStartup(plan!.url);
-  await sendForm(plan!.url, 'PUT', '/v2/keys/kept', 'value=safe');
+  const [memberConfig] = await createMemberConfigs(directory.path, ['one']);
+  await using etcd2 = spawnEtcd2(memberConfig!.args);
+  await waitForStartup(memberConfig!.url);
+  await sendForm(memberConfig!.url, 'PUT', '/v2/keys/kept', 'value=safe');
   const backupDir = join(directory.path, 'copy');
 
   const result = await runEtcdctlBackup(
@@ -34,8 +34,8 @@ it('backs up a running member with etcdctl, without disturbing it', async () => 
     '--backup-dir',
     backupDir,
   );
-  const putResponse = await sendForm(plan!.url, 'PUT', '/v2/keys/later', 'value=1');
-  const getResponse = await get(plan!.url, '/v2/keys/kept?quorum=true');
+  const putResponse = await sendForm(memberConfig!.url, 'PUT', '/v2/keys/later', 'value=1');
+  const getResponse = await get(memberConfig!.url, '/v2/keys/kept?quorum=true');
 
   expect([result.code, result.stdout]).toEqual([0, '']);
   expect(result.stderr).toContain('"msg":"backed up"');
@@ -63,19 +63,19 @@ describe('a backup of one of three members', () => {
 
   beforeAll(async () => {
     directory = await temporaryDirectory();
-    const plan = await planCluster(directory.path, ['log', 'snapshot', 'third']);
+    const memberConfigs = await createMemberConfigs(directory.path, ['log', 'snapshot', 'third']);
     const frequentSnapshotArgs = ['--snapshot-count', '5'];
-    const members = plan.map(({ name, args }) =>
+    const members = memberConfigs.map(({ name, args }) =>
       spawnEtcd2([...args, ...(name === 'snapshot' ? frequentSnapshotArgs : [])]),
     );
-    const { url } = plan[0]!;
+    const { url } = memberConfigs[0]!;
     try {
-      await Promise.all(plan.map((member) => waitForStartup(member.url)));
+      await Promise.all(memberConfigs.map((member) => waitForStartup(member.url)));
       originalIds.push(...(await listMemberIds(url)));
       for (let i = 0; i < 20; i += 1) await sendForm(url, 'PUT', `/v2/keys/k${i}`, 'value=v');
       for (const [i, name] of ['log', 'snapshot'].entries()) {
         // Wait until this member has applied all writes, then stop it so that they are all on disk.
-        await get(plan[i]!.url, '/v2/keys/k19?quorum=true');
+        await get(memberConfigs[i]!.url, '/v2/keys/k19?quorum=true');
         members[i]!.child.kill('SIGTERM');
         await members[i]!.waitForExit();
         await runEtcdctlBackup(
@@ -98,41 +98,41 @@ describe('a backup of one of three members', () => {
     'restores from its %s as a single-member cluster that can then add members',
     async (name, snapshotCount) => {
       const snapshots = await readdir(join(backupDirOf(name), 'member', 'snap'));
-      const [restoredPlan, joinerPlan] = await planCluster(directory.path, [
+      const [restoredConfig, joinerConfig] = await createMemberConfigs(directory.path, [
         `copy-${name}`,
         `new-${name}`,
       ]);
-      const args = restoredPlan!.args.slice(0, -2);
+      const args = restoredConfig!.args.slice(0, -2);
       await using restored = spawnEtcd2([...args, '--force-new-cluster']);
       await restored.waitForLog('ready to serve');
-      await waitForStartup(restoredPlan!.url);
+      await waitForStartup(restoredConfig!.url);
       const keys =
-        parseV2Response(await get(restoredPlan!.url, '/v2/keys?quorum=true')).node?.nodes ?? [];
-      const [id = '', ...otherIds] = await listMemberIds(restoredPlan!.url);
+        parseV2Response(await get(restoredConfig!.url, '/v2/keys?quorum=true')).node?.nodes ?? [];
+      const [id = '', ...otherIds] = await listMemberIds(restoredConfig!.url);
       const updateResult = await etcdctl(
-        restoredPlan!.url,
+        restoredConfig!.url,
         'member',
         'update',
         id,
-        restoredPlan!.peerUrl,
+        restoredConfig!.peerUrl,
       );
       const addResult = await etcdctl(
-        restoredPlan!.url,
+        restoredConfig!.url,
         'member',
         'add',
-        joinerPlan!.name,
-        joinerPlan!.peerUrl,
+        joinerConfig!.name,
+        joinerConfig!.peerUrl,
       );
       const cluster = /ETCD_INITIAL_CLUSTER="([^"]+)"/.exec(addResult.stdout)?.[1] ?? '';
       await using joiner = spawnEtcd2([
-        ...joinerPlan!.args.slice(0, -2),
+        ...joinerConfig!.args.slice(0, -2),
         '--initial-cluster',
         cluster,
         '--initial-cluster-state',
         'existing',
       ]);
       await joiner.waitForLog('ready to serve');
-      const readOnJoiner = await get(joinerPlan!.url, '/v2/keys/k7?quorum=true');
+      const readOnJoiner = await get(joinerConfig!.url, '/v2/keys/k7?quorum=true');
 
       expect(snapshots).toHaveLength(snapshotCount);
       expect(keys.map(({ key }) => key).sort()).toEqual(

@@ -2,7 +2,7 @@
 import { renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { planCluster, spawnEtcd2 } from '../support/etcd2.js';
+import { createMemberConfigs, spawnEtcd2 } from '../support/etcd2.js';
 import { unpackFixture, readV2State } from '../support/etcd-data.js';
 import { exchange, listMembers } from '../support/exchange.js';
 import { EtcdLogWriter, memberChange } from '../support/etcd-files.js';
@@ -11,19 +11,19 @@ import { corralEtcdctl, run } from '../support/programs.js';
 
 it('serves a real etcd’s data from a sibling directory, and backs it up with etcdctl', async () => {
   await using directory = await temporaryDirectory();
-  const [plan, restorePlan] = await planCluster(directory.path, ['one', 'two']);
+  const [memberConfig, restoreConfig] = await createMemberConfigs(directory.path, ['one', 'two']);
   const dataDir = join(directory.path, 'one');
   const before = unpackFixture(dataDir);
-  await using etcd2 = spawnEtcd2(plan!.args);
-  await waitForStartup(plan!.url);
+  await using etcd2 = spawnEtcd2(memberConfig!.args);
+  await waitForStartup(memberConfig!.url);
 
   const importLog = await etcd2.waitForLog('imported the keys, users and roles of a real etcd 3.4');
-  const after = await readV2State(plan!.url);
+  const after = await readV2State(memberConfig!.url);
   const args = ['backup', '--data-dir', dataDir, '--backup-dir', join(directory.path, 'two')];
   expect(await run(corralEtcdctl, args)).toMatchObject({ code: 0 });
-  await using restored = spawnEtcd2([...restorePlan!.args, '--force-new-cluster']);
-  await waitForStartup(restorePlan!.url);
-  const restoredData = await readV2State(restorePlan!.url);
+  await using restored = spawnEtcd2([...restoreConfig!.args, '--force-new-cluster']);
+  await waitForStartup(restoreConfig!.url);
+  const restoredData = await readV2State(restoreConfig!.url);
 
   expect(importLog.msg).toContain(`${dataDir}.corral`);
   expect(after.tree).toEqual(before.tree);
@@ -33,27 +33,27 @@ it('serves a real etcd’s data from a sibling directory, and backs it up with e
 
 it('names the imported directories, not etcd’s originals, when the member is removed', async () => {
   await using directory = await temporaryDirectory();
-  const [firstPlan, secondPlan] = await planCluster(directory.path, ['one', 'two']);
+  const [firstConfig, secondConfig] = await createMemberConfigs(directory.path, ['one', 'two']);
   const [dataDir, walDir] = [join(directory.path, 'one'), join(directory.path, 'log')];
   const writer = new EtcdLogWriter({ memberId: 1n, version: 3 });
-  writer.entries([{ type: 1, data: memberChange(0, 1n, firstPlan!.peerUrl) }]);
+  writer.entries([{ type: 1, data: memberChange(0, 1n, firstConfig!.peerUrl) }]);
   writer.write(dataDir);
   renameSync(join(dataDir, 'member', 'wal'), walDir);
-  await using removedMember = spawnEtcd2([...firstPlan!.args, '-wal-dir', walDir]);
+  await using removedMember = spawnEtcd2([...firstConfig!.args, '-wal-dir', walDir]);
   await removedMember.waitForLog('published');
-  const [member] = await listMembers(firstPlan!.url);
+  const [member] = await listMembers(firstConfig!.url);
   const headers = { 'Content-Type': 'application/json' };
-  const body = JSON.stringify({ peerURLs: [secondPlan!.peerUrl] });
-  await exchange(firstPlan!.url, { method: 'POST', path: '/v2/members', headers, body });
+  const body = JSON.stringify({ peerURLs: [secondConfig!.peerUrl] });
+  await exchange(firstConfig!.url, { method: 'POST', path: '/v2/members', headers, body });
   await using secondMember = spawnEtcd2([
-    ...secondPlan!.args,
+    ...secondConfig!.args,
     '-initial-cluster-state',
     'existing',
   ]);
   await secondMember.waitForLog('published');
 
   const removeRequest = { method: 'DELETE', path: `/v2/members/${member!.id}` };
-  const response = await exchange(secondPlan!.url, removeRequest);
+  const response = await exchange(secondConfig!.url, removeRequest);
 
   expect([response.status, response.body]).toEqual([204, '']);
   expect(await removedMember.waitForLog('the data-dir used by this member')).toMatchObject({

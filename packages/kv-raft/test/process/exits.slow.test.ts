@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { etcd2Bin, planCluster, spawnEtcd2 } from '../support/etcd2.js';
+import { etcd2Bin, createMemberConfigs, spawnEtcd2 } from '../support/etcd2.js';
 import type { Etcd2 } from '../support/etcd2.js';
 import { exchange, sendForm, get, listMembers, parseV2Response } from '../support/exchange.js';
 import { waitForStartup, singleMemberArgs, temporaryDirectory } from '../support/member.js';
@@ -68,12 +68,17 @@ describe('etcd2 startup errors', () => {
 
   it('follows -discovery-fallback (exit or proxy) if the discovered cluster is full', async () => {
     await using directory = await temporaryDirectory();
-    const [plan] = await planCluster(directory.path, ['first']);
-    await using first = spawnEtcd2(plan!.args);
-    await waitForStartup(plan!.url);
-    const tokenUrl = `${plan!.url}/v2/keys/T`;
-    await sendForm(plan!.url, 'PUT', '/v2/keys/T/_config/size', 'value=1');
-    await sendForm(plan!.url, 'PUT', '/v2/keys/T/1', `value=first=${plan!.peerUrl}`);
+    const [memberConfig] = await createMemberConfigs(directory.path, ['first']);
+    await using first = spawnEtcd2(memberConfig!.args);
+    await waitForStartup(memberConfig!.url);
+    const tokenUrl = `${memberConfig!.url}/v2/keys/T`;
+    await sendForm(memberConfig!.url, 'PUT', '/v2/keys/T/_config/size', 'value=1');
+    await sendForm(
+      memberConfig!.url,
+      'PUT',
+      '/v2/keys/T/1',
+      `value=first=${memberConfig!.peerUrl}`,
+    );
     const memberArgs = (name: string, fallback: string): string[] => [
       '-name',
       name,
@@ -106,7 +111,7 @@ describe('etcd2 startup errors', () => {
     expect(proxy.log().map((line) => line.msg)).toContain(
       'discovery cluster full, falling back to proxy',
     );
-    expect(parseV2Response(proxiedResponse).node?.value).toBe(`first=${plan!.peerUrl}`);
+    expect(parseV2Response(proxiedResponse).node?.value).toBe(`first=${memberConfig!.peerUrl}`);
     expect(first.child.exitCode).toBeNull();
   });
 
@@ -126,12 +131,12 @@ describe('etcd2 startup errors', () => {
 describe('etcd2 shutdown', () => {
   it('shuts down on SIGTERM and SIGINT without losing data', async () => {
     await using directory = await temporaryDirectory();
-    const [plan] = await planCluster(directory.path, ['one']);
+    const [memberConfig] = await createMemberConfigs(directory.path, ['one']);
     const signalNames = { SIGTERM: 'terminated', SIGINT: 'interrupt' } as const;
     for (const signal of ['SIGTERM', 'SIGINT'] as const) {
-      await using etcd2 = spawnEtcd2(plan!.args);
-      await waitForStartup(plan!.url);
-      await sendForm(plan!.url, 'PUT', `/v2/keys/${signal}`, 'value=1');
+      await using etcd2 = spawnEtcd2(memberConfig!.args);
+      await waitForStartup(memberConfig!.url);
+      await sendForm(memberConfig!.url, 'PUT', `/v2/keys/${signal}`, 'value=1');
 
       etcd2.child.kill(signal);
 
@@ -140,9 +145,9 @@ describe('etcd2 shutdown', () => {
         `received ${signalNames[signal]} signal, shutting down...`,
       );
     }
-    await using restarted = spawnEtcd2(plan!.args);
+    await using restarted = spawnEtcd2(memberConfig!.args);
     await restarted.waitForLog('ready to serve');
-    const { node } = parseV2Response(await get(plan!.url, '/v2/keys/?sorted=true'));
+    const { node } = parseV2Response(await get(memberConfig!.url, '/v2/keys/?sorted=true'));
 
     expect(node?.nodes?.map(({ key, value }) => [key, value])).toEqual([
       ['/SIGINT', '1'],
@@ -165,17 +170,17 @@ describe('etcd2 shutdown', () => {
 
   describe('after removal from the cluster', () => {
     let directory: Awaited<ReturnType<typeof temporaryDirectory>>;
-    let plan: Awaited<ReturnType<typeof planCluster>>;
+    let memberConfigs: Awaited<ReturnType<typeof createMemberConfigs>>;
     const members = new Map<string, Etcd2>();
 
     beforeAll(async () => {
       directory = await temporaryDirectory();
-      plan = await planCluster(directory.path, ['a', 'b', 'c']);
-      for (const { name, args } of plan) {
+      memberConfigs = await createMemberConfigs(directory.path, ['a', 'b', 'c']);
+      for (const { name, args } of memberConfigs) {
         const extraArgs = name === 'c' ? ['-removed-exit-code=3'] : [];
         members.set(name, spawnEtcd2([...args, ...extraArgs]));
       }
-      await waitForStartup(plan[0]!.url);
+      await waitForStartup(memberConfigs[0]!.url);
       await Promise.all([...members.values()].map((member) => member.waitForLog('published')));
     });
     afterAll(async () => {
@@ -187,16 +192,16 @@ describe('etcd2 shutdown', () => {
       [0, 'b'],
       [3, 'c'],
     ])('exits with %d and logs that its data directory must be removed', async (code, name) => {
-      const { url } = plan.find((member) => member.name === name)!;
+      const { url } = memberConfigs.find((member) => member.name === name)!;
       const removedMember = members.get(name)!;
       // Look up the ID on the member itself, because the other members may not know its name yet.
       const memberList = await listMembers(url);
       const id = memberList.find((member) => member.name === name)!.id;
 
       const removeRequest = { method: 'DELETE', path: `/v2/members/${id}` };
-      const response = await exchange(plan[0]!.url, removeRequest);
+      const response = await exchange(memberConfigs[0]!.url, removeRequest);
       const exitCode = await removedMember.waitForExit();
-      const secondResponse = await exchange(plan[0]!.url, removeRequest);
+      const secondResponse = await exchange(memberConfigs[0]!.url, removeRequest);
 
       expect(response.status).toBe(204);
       expect(exitCode).toBe(code);
@@ -218,9 +223,9 @@ describe('etcd2 shutdown', () => {
 describe('etcd2 with -log-package-levels', () => {
   it('filters each package’s log lines by that package’s level', async () => {
     await using directory = await temporaryDirectory();
-    const [plan] = await planCluster(directory.path, ['one']);
+    const [memberConfig] = await createMemberConfigs(directory.path, ['one']);
     const levels = 'etcdserver=ERROR,etcdmain=INFO';
-    await using etcd2 = spawnEtcd2([...plan!.args, '-log-package-levels', levels]);
+    await using etcd2 = spawnEtcd2([...memberConfig!.args, '-log-package-levels', levels]);
     await etcd2.waitForLog('ready to serve');
 
     const lines = etcd2.log();

@@ -7,7 +7,7 @@ import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { poll, systemClock } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
-import { planCluster, spawnEtcd2 } from '../support/etcd2.js';
+import { createMemberConfigs, spawnEtcd2 } from '../support/etcd2.js';
 import { sendForm, get, parseV2Response } from '../support/exchange.js';
 import { waitForStartup, temporaryDirectory } from '../support/member.js';
 import { loopbackPrefix } from '../support/loopback.js';
@@ -91,9 +91,9 @@ describe.each([
     async () => {
       await using directory = await temporaryDirectory();
       await using disk = await mountDisk(directory.path, fsType, options);
-      const [plan] = await planCluster(disk.dir, ['one']);
-      const url = plan!.url.replace('127.0.0.1', address);
-      const args = plan!.args.map((arg) => arg.replaceAll('127.0.0.1', address));
+      const [memberConfig] = await createMemberConfigs(disk.dir, ['one']);
+      const url = memberConfig!.url.replace('127.0.0.1', address);
+      const args = memberConfig!.args.map((arg) => arg.replaceAll('127.0.0.1', address));
       const acknowledged: string[] = [];
       const put = async (key: string, value = 'v'): Promise<number> => {
         const response = await sendForm(url, 'PUT', `/v2/keys/${key}`, `value=${value}`);

@@ -1,13 +1,15 @@
 // Tests heap snapshots. The member runs in its own process, because a snapshot includes the whole
 // heap, and the test runner's is large.
 import { expect, it } from 'vitest';
-import { planCluster, spawnEtcd2 } from '../support/etcd2.js';
+import { createMemberConfigs, spawnEtcd2 } from '../support/etcd2.js';
 import { get } from '../support/exchange.js';
 import { waitForStartup, temporaryDirectory } from '../support/member.js';
 
 it('serves a heap snapshot at /debug/pprof/heap', async () => {
   await using directory = await temporaryDirectory();
-  const [{ url, args } = { url: '', args: [] }] = await planCluster(directory.path, ['one']);
+  const [{ url, args } = { url: '', args: [] }] = await createMemberConfigs(directory.path, [
+    'one',
+  ]);
   await using member = spawnEtcd2([...args, '--enable-pprof']);
   await waitForStartup(url);
 

@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import { EtcdClient } from '@corral/etcd-client';
 import { poll, systemClock } from '@corral/kit';
-import { planCluster, spawnEtcd2 } from '../support/etcd2.js';
+import { createMemberConfigs, spawnEtcd2 } from '../support/etcd2.js';
 import { get } from '../support/exchange.js';
 import { temporaryDirectory } from '../support/member.js';
 
@@ -11,10 +11,10 @@ describe('SIGTERM to the leader', () => {
   it('transfers leadership without failing or losing any client request', async () => {
     await using directory = await temporaryDirectory();
     const quickFailoverEnv = { ETCD_FAILOVER: 'quick' };
-    const plan = await planCluster(directory.path, ['a', 'b', 'c']);
-    await using a = spawnEtcd2(plan[0]!.args, quickFailoverEnv);
-    await using b = spawnEtcd2(plan[1]!.args, quickFailoverEnv);
-    await using c = spawnEtcd2(plan[2]!.args, quickFailoverEnv);
+    const memberConfigs = await createMemberConfigs(directory.path, ['a', 'b', 'c']);
+    await using a = spawnEtcd2(memberConfigs[0]!.args, quickFailoverEnv);
+    await using b = spawnEtcd2(memberConfigs[1]!.args, quickFailoverEnv);
+    await using c = spawnEtcd2(memberConfigs[2]!.args, quickFailoverEnv);
     const processes = [a, b, c];
     await Promise.all(processes.map((member) => member.waitForLog('published')));
     const fetchLeaderName = async (url: string): Promise<string | undefined> => {
@@ -22,23 +22,23 @@ describe('SIGTERM to the leader', () => {
       if (response?.status !== 200) return undefined;
       return (JSON.parse(response.body) as { name: string }).name;
     };
-    const leaderName = await poll(() => fetchLeaderName(plan[0]!.url), {
+    const leaderName = await poll(() => fetchLeaderName(memberConfigs[0]!.url), {
       what: 'a leader',
       timeoutMs: 15_000,
       clock: systemClock,
     });
-    const leaderIndex = plan.findIndex((member) => member.name === leaderName);
-    const survivors = plan.filter((member) => member.name !== leaderName);
+    const leaderIndex = memberConfigs.findIndex((member) => member.name === leaderName);
+    const survivors = memberConfigs.filter((member) => member.name !== leaderName);
     const termBefore = Number((await get(survivors[0]!.url, '/v2/keys')).headers['x-raft-term']);
     const writtenKeys = new Set<string>();
     const failures: unknown[] = [];
     let shouldStop = false;
-    const clients = plan.map(
+    const clients = memberConfigs.map(
       (preferred) =>
         new EtcdClient({
           endpoints: [
             preferred.url,
-            ...plan.map((member) => member.url).filter((url) => url !== preferred.url),
+            ...memberConfigs.map((member) => member.url).filter((url) => url !== preferred.url),
           ],
         }),
     );

@@ -3,8 +3,8 @@
 import { spawn } from 'node:child_process';
 import { poll, systemClock } from '@corral/kit';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { planCluster, spawnEtcd2 } from '../support/etcd2.js';
-import type { ClusterMember } from '../support/etcd2.js';
+import { createMemberConfigs, spawnEtcd2 } from '../support/etcd2.js';
+import type { MemberConfig } from '../support/etcd2.js';
 import { get } from '../support/exchange.js';
 import { waitForStartup, temporaryDirectory } from '../support/member.js';
 import { cleanEnvironment, stopChild, hasEtcd } from '../support/programs.js';
@@ -24,7 +24,7 @@ function startRealEtcd(args: readonly string[]): void {
   onTestFinished(() => stopChild(child, 'SIGKILL'));
 }
 
-function connectClient({ url }: ClusterMember): V3Client {
+function connectClient({ url }: MemberConfig): V3Client {
   const client = new V3Client(url);
   onTestFinished(() => client[Symbol.dispose]());
   return client;
@@ -34,7 +34,10 @@ function connectClient({ url }: ClusterMember): V3Client {
 async function runScenario(start: StartServer): Promise<Readonly<Record<string, unknown>>> {
   const directory = await temporaryDirectory();
   onTestFinished(() => directory[Symbol.asyncDispose]());
-  const [a, b] = (await planCluster(directory.path, ['a', 'b'])) as [ClusterMember, ClusterMember];
+  const [a, b] = (await createMemberConfigs(directory.path, ['a', 'b'])) as [
+    MemberConfig,
+    MemberConfig,
+  ];
   const outcomes: Record<string, unknown> = {};
   const record = async (step: string, request: Promise<unknown>): Promise<void> => {
     outcomes[step] = await request.then(

@@ -3,7 +3,7 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { poll, systemClock } from '@corral/kit';
 import { expect, it } from 'vitest';
-import { planCluster, spawnEtcd2 } from '../support/etcd2.js';
+import { createMemberConfigs, spawnEtcd2 } from '../support/etcd2.js';
 import type { Etcd2 } from '../support/etcd2.js';
 import { sendForm, get } from '../support/exchange.js';
 import { temporaryDirectory } from '../support/member.js';
@@ -12,7 +12,11 @@ const pollOptions = { clock: systemClock, timeoutMs: 30_000 };
 
 it('a member that lost its data exits instead of helping to elect a stale peer', async () => {
   await using directory = await temporaryDirectory();
-  const [upToDate, stale, wiped] = await planCluster(directory.path, ['leads', 'stale', 'empty']);
+  const [upToDate, stale, wiped] = await createMemberConfigs(directory.path, [
+    'leads',
+    'stale',
+    'empty',
+  ]);
   {
     await using first = spawnEtcd2(upToDate!.args);
     await using second = spawnEtcd2(stale!.args);

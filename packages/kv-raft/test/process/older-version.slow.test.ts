@@ -8,8 +8,8 @@ import { realDiskFs } from '../../src/disk/disk-fs.js';
 import { encodeRequest } from '../../src/disk/request-codec.js';
 import { addCommand } from '../support/counter.js';
 import { makeHardState, memberEntry } from '../support/entries.js';
-import { planCluster, spawnEtcd2 } from '../support/etcd2.js';
-import type { ClusterMember, Etcd2 } from '../support/etcd2.js';
+import { createMemberConfigs, spawnEtcd2 } from '../support/etcd2.js';
+import type { MemberConfig, Etcd2 } from '../support/etcd2.js';
 import { dataDirOptions } from '../support/storage-helpers.js';
 import { createTestDir } from '../support/test-dir.js';
 
@@ -19,15 +19,19 @@ const releaseArchive = join(
 );
 
 /** Unpacks the old release's etcd2 into a temporary directory, and configures a member there. */
-async function prepare(): Promise<{ dir: string; releasedProgram: string; member: ClusterMember }> {
+async function setUpOldRelease(): Promise<{
+  dir: string;
+  releasedProgram: string;
+  member: MemberConfig;
+}> {
   const dir = createTestDir();
   const releasedProgram = join(dir, 'etcd2.mjs');
   writeFileSync(releasedProgram, gunzipSync(readFileSync(releaseArchive)));
-  const [member] = await planCluster(dir, ['one']);
+  const [member] = await createMemberConfigs(dir, ['one']);
   return { dir, releasedProgram, member: member! };
 }
 
-async function serve(member: ClusterMember, program?: string): Promise<Etcd2> {
+async function startServer(member: MemberConfig, program?: string): Promise<Etcd2> {
   const server = spawnEtcd2([...member.args, '-snapshot-count', '50'], {}, program);
   onTestFinished(() => server[Symbol.asyncDispose]());
   await server.waitForLog('ready to serve client requests');
@@ -54,40 +58,44 @@ async function countKeys(url: string): Promise<number> {
 
 describe('compatibility of v2 data with an older release', () => {
   it('survives an upgrade and a downgrade, in both snapshots and the log', async () => {
-    const { releasedProgram, member } = await prepare();
-    const first = await serve(member, releasedProgram);
+    const { releasedProgram, member } = await setUpOldRelease();
+    const first = await startServer(member, releasedProgram);
     await putKeys(member.url, 0, 120);
     await first.waitForLog('saved snapshot');
     await stopServer(first);
 
-    const second = await serve(member);
+    const second = await startServer(member);
     expect(await countKeys(member.url)).toBe(120);
     await putKeys(member.url, 120, 240);
     await second.waitForLog('saved snapshot');
     await stopServer(second);
 
-    await serve(member, releasedProgram);
+    await startServer(member, releasedProgram);
     expect(await countKeys(member.url)).toBe(240);
   });
 });
 
 describe('compatibility of v3 data with an older release', () => {
   it('rejects a peer that runs an older release once the cluster has v3 data', async () => {
-    const { dir, releasedProgram } = await prepare();
-    const [firstPlan, secondPlan, thirdPlan] = await planCluster(dir, ['a', 'b', 'c']);
-    const servers = [firstPlan!, secondPlan!].map(({ args }) =>
+    const { dir, releasedProgram } = await setUpOldRelease();
+    const [firstConfig, secondConfig, thirdConfig] = await createMemberConfigs(dir, [
+      'a',
+      'b',
+      'c',
+    ]);
+    const servers = [firstConfig!, secondConfig!].map(({ args }) =>
       spawnEtcd2([...args, '--enable-v3']),
     );
     for (const server of servers) onTestFinished(() => server[Symbol.asyncDispose]());
     for (const server of servers) await server.waitForLog('ready to serve client requests');
     const putRequest = { method: 'POST', body: '{"key":"YQ==","value":"Yg=="}' };
-    const response = await fetch(`${firstPlan!.url}/v3/kv/put`, putRequest);
+    const response = await fetch(`${firstConfig!.url}/v3/kv/put`, putRequest);
     expect([response.status, await response.json()]).toMatchObject([
       200,
       { header: { revision: '2' } },
     ]);
 
-    const oldServer = spawnEtcd2(thirdPlan!.args, {}, releasedProgram);
+    const oldServer = spawnEtcd2(thirdConfig!.args, {}, releasedProgram);
     onTestFinished(() => oldServer[Symbol.asyncDispose]());
 
     const { reason } = (await oldServer.waitForLog('a peer refuses the connection')) as {
@@ -97,7 +105,7 @@ describe('compatibility of v3 data with an older release', () => {
   });
 
   it('is rejected by the older release, which names the required version', async () => {
-    const { dir, releasedProgram, member } = await prepare();
+    const { dir, releasedProgram, member } = await setUpOldRelease();
     const data = encodeRequest(
       { session: 7, sequence: 1, low: 1 },
       { kind: 'v3', ...addCommand(1) },

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { poll, systemClock } from '@corral/kit';
 import { freePorts } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
-import { disposeAll, planCluster, spawnEtcd2 } from '../support/etcd2.js';
-import type { ClusterMember, Etcd2 } from '../support/etcd2.js';
+import { disposeAll, createMemberConfigs, spawnEtcd2 } from '../support/etcd2.js';
+import type { MemberConfig, Etcd2 } from '../support/etcd2.js';
 import { get } from '../support/exchange.js';
 import { temporaryDirectory } from '../support/member.js';
 import { V3Client } from '../support/v3-client.js';
@@ -15,7 +15,7 @@ const readyMessage = 'ready to serve client requests';
 const noLeaderMessage = 'serving clients without a leader';
 const pollOptions = { timeoutMs: 30_000, clock: systemClock };
 
-function startEtcd({ args }: Pick<ClusterMember, 'args'>, ...extraArgs: readonly string[]): Etcd2 {
+function startEtcd({ args }: Pick<MemberConfig, 'args'>, ...extraArgs: readonly string[]): Etcd2 {
   const flags = args.map((arg) => arg.replace(/^-(?=[a-z])/, '--'));
   return spawnEtcd2([...flags, ...extraArgs], {}, program);
 }
@@ -25,7 +25,7 @@ function startEtcd({ args }: Pick<ClusterMember, 'args'>, ...extraArgs: readonly
  * name, and its local values of key "k".
  */
 async function readStateWhenReady(
-  { name, url }: ClusterMember,
+  { name, url }: MemberConfig,
   server: Etcd2,
 ): Promise<readonly unknown[]> {
   await server.waitForLog(readyMessage);
@@ -47,39 +47,43 @@ async function put(url: string): Promise<void> {
 describe('etcd readiness', () => {
   it('has a leader and up-to-date data when ready, after a start, restart or join', async () => {
     await using directory = await temporaryDirectory();
-    const plan = await planCluster(directory.path, ['a', 'b', 'c', 'd']);
-    const founders = plan.slice(0, 3);
-    const clusterEntries = founders.map(({ name, peerUrl }) => `${name}=${peerUrl}`);
+    const memberConfigs = await createMemberConfigs(directory.path, ['a', 'b', 'c', 'd']);
+    const initialMembers = memberConfigs.slice(0, 3);
+    const clusterEntries = initialMembers.map(({ name, peerUrl }) => `${name}=${peerUrl}`);
     const clusterArgs = [
       '--initial-cluster',
       clusterEntries.join(','),
       '--strict-reconfig-check=false',
     ];
-    const startFounders = (): readonly Etcd2[] =>
-      founders.map((member) => startEtcd(member, ...clusterArgs));
-    const readFounderStates = (servers: readonly Etcd2[]) =>
-      Promise.all(founders.map((member, i) => readStateWhenReady(member, servers[i]!)));
+    const startInitialMembers = (): readonly Etcd2[] =>
+      initialMembers.map((member) => startEtcd(member, ...clusterArgs));
+    const readInitialMemberStates = (servers: readonly Etcd2[]) =>
+      Promise.all(initialMembers.map((member, i) => readStateWhenReady(member, servers[i]!)));
 
-    const servers = startFounders();
-    expect(await readFounderStates(servers)).toEqual(founders.map(() => [true, true, []]));
-    await put(founders[0]!.url);
+    const servers = startInitialMembers();
+    expect(await readInitialMemberStates(servers)).toEqual(
+      initialMembers.map(() => [true, true, []]),
+    );
+    await put(initialMembers[0]!.url);
     await Promise.all(servers.map((server) => server[Symbol.asyncDispose]()));
-    const restarted = startFounders();
+    const restarted = startInitialMembers();
     await using _cleanup = disposeAll(restarted);
-    expect(await readFounderStates(restarted)).toEqual(founders.map(() => [true, true, ['v']]));
+    expect(await readInitialMemberStates(restarted)).toEqual(
+      initialMembers.map(() => [true, true, ['v']]),
+    );
 
-    const newcomer = plan[3]!;
-    using client = new V3Client(founders[0]!.url);
-    await client.call('memberAdd', { peerUrls: [newcomer.peerUrl] });
-    await using newServer = startEtcd(newcomer, '--initial-cluster-state', 'existing');
-    expect(await readStateWhenReady(newcomer, newServer)).toEqual([true, true, ['v']]);
+    const newMember = memberConfigs[3]!;
+    using client = new V3Client(initialMembers[0]!.url);
+    await client.call('memberAdd', { peerUrls: [newMember.peerUrl] });
+    await using newServer = startEtcd(newMember, '--initial-cluster-state', 'existing');
+    expect(await readStateWhenReady(newMember, newServer)).toEqual([true, true, ['v']]);
   });
 
   it('serves only health checks until there is a quorum', async () => {
     await using directory = await temporaryDirectory();
-    const [a, b] = (await planCluster(directory.path, ['a', 'b'])) as [
-      ClusterMember,
-      ClusterMember,
+    const [a, b] = (await createMemberConfigs(directory.path, ['a', 'b'])) as [
+      MemberConfig,
+      MemberConfig,
     ];
     const [port = 0] = await freePorts(1);
     const metricsUrl = `http://127.0.0.1:${port}`;
@@ -102,7 +106,7 @@ describe('etcd readiness', () => {
 
   it('exits on SIGTERM while it waits for a quorum', async () => {
     await using directory = await temporaryDirectory();
-    const [a] = await planCluster(directory.path, ['a', 'b']);
+    const [a] = await createMemberConfigs(directory.path, ['a', 'b']);
     await using server = startEtcd(a!);
     await server.waitForLog('starting member');
 
@@ -115,7 +119,7 @@ describe('etcd readiness', () => {
 
 it('etcd2 serves clients before there is a leader, but does not report ready yet', async () => {
   await using directory = await temporaryDirectory();
-  const [a, b] = await planCluster(directory.path, ['a', 'b']);
+  const [a, b] = await createMemberConfigs(directory.path, ['a', 'b']);
   await using serverA = spawnEtcd2(a!.args);
   await serverA.waitForLog(noLeaderMessage);
 

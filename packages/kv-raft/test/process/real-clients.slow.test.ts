@@ -5,8 +5,8 @@ import { spawn, spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { poll, systemClock } from '@corral/kit';
-import { planCluster, spawnEtcd2 } from '../support/etcd2.js';
-import type { ClusterMember, Etcd2 } from '../support/etcd2.js';
+import { createMemberConfigs, spawnEtcd2 } from '../support/etcd2.js';
+import type { MemberConfig, Etcd2 } from '../support/etcd2.js';
 import { get, parseV2Response } from '../support/exchange.js';
 import { waitForStartup, temporaryDirectory } from '../support/member.js';
 import { cleanEnvironment, stopChild, hasEtcdctl } from '../support/programs.js';
@@ -42,11 +42,11 @@ type ClientRun = {
 
 /** All clients share these three members. A killed member is restarted before the next client runs. */
 const directory = await temporaryDirectory();
-const plan = await planCluster(directory.path, ['a', 'b', 'c']);
+const memberConfigs = await createMemberConfigs(directory.path, ['a', 'b', 'c']);
 const members = new Map<string, Etcd2>();
 const pollOptions = { timeoutMs, clock: systemClock };
 
-async function startMembers(...selected: readonly ClusterMember[]): Promise<void> {
+async function startMembers(...selected: readonly MemberConfig[]): Promise<void> {
   // Use short timeouts to speed up failover. The clients retry whenever there is no leader.
   const fastTimingArgs = ['-heartbeat-interval', '50', '-election-timeout', '500'];
   for (const { name, args } of selected)
@@ -54,7 +54,7 @@ async function startMembers(...selected: readonly ClusterMember[]): Promise<void
   await Promise.all(selected.map(({ url }) => waitForStartup(url)));
 }
 
-beforeAll(() => startMembers(...plan));
+beforeAll(() => startMembers(...memberConfigs));
 afterAll(async () => {
   for (const member of members.values()) await member[Symbol.asyncDispose]();
   await directory[Symbol.asyncDispose]();
@@ -66,7 +66,7 @@ async function runWithLeaderKill(
   program: string,
   ...args: string[]
 ): Promise<ClientRun> {
-  const endpoints = plan.map((member) => member.url).join(',');
+  const endpoints = memberConfigs.map((member) => member.url).join(',');
   const client = spawn(program, args, {
     cwd: clientsDir,
     stdio: ['ignore', 'pipe', 'ignore'],
@@ -93,20 +93,22 @@ async function runWithLeaderKill(
     });
     const lines = output.trim().split('\n');
     const acked = new Map(lines.flatMap(parseAck));
-    const { url } = plan.find((member) => member !== leader)!;
+    const { url } = memberConfigs.find((member) => member !== leader)!;
     const stored = await readAll(url, [...acked.keys()]);
     return { code: client.exitCode, lines, acked, stored };
   } finally {
     await stopChild(client, 'SIGKILL');
-    await startMembers(...plan.filter(({ name }) => members.get(name)!.child.signalCode !== null));
+    await startMembers(
+      ...memberConfigs.filter(({ name }) => members.get(name)!.child.signalCode !== null),
+    );
   }
 }
 
-function waitForLeader(): Promise<ClusterMember> {
-  const fetchLeader = async (): Promise<ClusterMember | undefined> => {
-    const { body } = await get(plan[0]!.url, '/v2/members/leader');
+function waitForLeader(): Promise<MemberConfig> {
+  const fetchLeader = async (): Promise<MemberConfig | undefined> => {
+    const { body } = await get(memberConfigs[0]!.url, '/v2/members/leader');
     const { name } = JSON.parse(body) as { readonly name?: string };
-    return plan.find((member) => member.name === name);
+    return memberConfigs.find((member) => member.name === name);
   };
   return poll(fetchLeader, { ...pollOptions, what: 'a leader' });
 }

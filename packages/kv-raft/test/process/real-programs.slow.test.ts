@@ -5,16 +5,16 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { poll, systemClock } from '@corral/kit';
 import { freePorts } from '@corral/kit/testing';
-import { planCluster, sharedCluster, spawnEtcd2 } from '../support/etcd2.js';
+import { createMemberConfigs, sharedCluster, spawnEtcd2 } from '../support/etcd2.js';
 import { sendForm, get, parseV2Response } from '../support/exchange.js';
 import { cleanEnvironment, stopChild, hasEtcd, hasEtcdctl, run } from '../support/programs.js';
 import type { RunResult } from '../support/programs.js';
 
 const cluster = sharedCluster();
-const { plan } = cluster;
+const { members } = cluster;
 
 function etcdctl(...args: string[]): Promise<RunResult> {
-  const endpoints = plan.map((member) => member.url).join(',');
+  const endpoints = members.map((member) => member.url).join(',');
   return run('etcdctl', ['--endpoints', endpoints, ...args], { ETCDCTL_API: '2' });
 }
 
@@ -76,7 +76,7 @@ describe.runIf(hasEtcdctl)('etcdctl', () => {
     const watchDone = watchResult.then(() => true);
     await poll(
       async () => {
-        await sendForm(plan[1]!.url, 'PUT', '/v2/keys/watched/key', 'value=seen');
+        await sendForm(members[1]!.url, 'PUT', '/v2/keys/watched/key', 'value=seen');
         return Promise.race([watchDone, systemClock.sleep(50).then(() => undefined)]);
       },
       { what: 'etcdctl watch', timeoutMs: 15_000, clock: systemClock },
@@ -126,7 +126,7 @@ describe.runIf(hasEtcd)('a real etcd proxy', () => {
   it('forwards reads, writes and watches to a Corral cluster', async () => {
     const [port = 0] = await freePorts(1);
     const url = `http://127.0.0.1:${port}`;
-    const initialCluster = plan.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(',');
+    const initialCluster = members.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(',');
     const proxy = spawn(
       'etcd',
       [
@@ -157,10 +157,10 @@ describe.runIf(hasEtcd)('a real etcd proxy', () => {
       const watchResult = get(url, `/v2/keys/p?wait=true&waitIndex=${nextIndex}`);
       const put = await sendForm(url, 'PUT', '/v2/keys/p', 'value=through');
       const event = parseV2Response(await watchResult);
-      const readResponse = await get(plan[2]!.url, '/v2/keys/p?quorum=true');
+      const readResponse = await get(members[2]!.url, '/v2/keys/p?quorum=true');
 
       expect((JSON.parse(endpoints) as { endpoints: string[] }).endpoints.sort()).toEqual(
-        plan.map((member) => member.url).sort(),
+        members.map((member) => member.url).sort(),
       );
       expect(put.status).toBe(201);
       expect(event.node?.value).toBe('through');
@@ -173,26 +173,26 @@ describe.runIf(hasEtcd)('a real etcd proxy', () => {
 
 describe.runIf(hasEtcd)('a real etcd configured as a peer', () => {
   it('is rejected with a log message, and both servers keep running', async () => {
-    const [corralPlan, etcdPlan] = await planCluster(join(cluster.dir, 'mixed'), [
+    const [corralConfig, etcdConfig] = await createMemberConfigs(join(cluster.dir, 'mixed'), [
       'ours',
       'theirs',
     ]);
-    const args = etcdPlan!.args.map((arg) => arg.replace(/^-(?=[a-z])/, '--'));
+    const args = etcdConfig!.args.map((arg) => arg.replace(/^-(?=[a-z])/, '--'));
     const etcd = spawn('etcd', [...args, '--enable-v2'], {
       stdio: ['ignore', 'ignore', 'pipe'],
       env: cleanEnvironment(),
     });
     let etcdLog = '';
     etcd.stderr.on('data', (data: Buffer) => (etcdLog += data.toString('utf8')));
-    await using etcd2 = spawnEtcd2(corralPlan!.args);
+    await using etcd2 = spawnEtcd2(corralConfig!.args);
     try {
       const line = await etcd2.waitForLog('a real etcd member is trying to join this cluster');
-      await poll(() => (etcdLog.includes(corralPlan!.peerUrl.slice(7)) ? true : undefined), {
+      await poll(() => (etcdLog.includes(corralConfig!.peerUrl.slice(7)) ? true : undefined), {
         what: 'the real etcd to log the failed peer',
         timeoutMs: 15_000,
         clock: systemClock,
       });
-      const leader = await get(corralPlan!.url, '/v2/members/leader');
+      const leader = await get(corralConfig!.url, '/v2/members/leader');
 
       expect(line.msg).toContain(
         'share discovery, proxies and clients, but cannot be members of the same cluster',

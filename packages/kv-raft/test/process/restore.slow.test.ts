@@ -19,8 +19,8 @@ import { writeForEtcd } from '../../src/etcd-data/export-to-etcd.js';
 import { runRestore } from '../../src/etcd-data/restore-command.js';
 import { writeV2Data, readV2State, startWithDataDir } from '../support/etcd-data.js';
 import type { V2State } from '../support/etcd-data.js';
-import { planCluster, spawnEtcd2 } from '../support/etcd2.js';
-import type { ClusterMember } from '../support/etcd2.js';
+import { createMemberConfigs, spawnEtcd2 } from '../support/etcd2.js';
+import type { MemberConfig } from '../support/etcd2.js';
 import { exchange, sendForm, get, parseV2Response } from '../support/exchange.js';
 import type { V2Node } from '../support/exchange.js';
 import { waitForStartup, temporaryDirectory } from '../support/member.js';
@@ -73,7 +73,7 @@ afterAll(() => directory[Symbol.asyncDispose]());
 
 async function restore(
   path: string,
-  members: readonly ClusterMember[],
+  members: readonly MemberConfig[],
   allMembers = members,
 ): Promise<void> {
   const cluster = allMembers.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(',');
@@ -90,9 +90,9 @@ async function restore(
 }
 
 async function startAll(
-  members: readonly ClusterMember[],
+  members: readonly MemberConfig[],
   ...extraArgs: string[]
-): Promise<AsyncDisposable & { readonly members: readonly ClusterMember[] }> {
+): Promise<AsyncDisposable & { readonly members: readonly MemberConfig[] }> {
   const servers = members.map(({ args }) => spawnEtcd2([...args, '--enable-v3', ...extraArgs]));
   const stopAll = async (): Promise<void> => {
     for (const server of servers) await server[Symbol.asyncDispose]();
@@ -132,7 +132,7 @@ describe('seeding a new cluster', () => {
       () => undefined,
     );
     await source.stop({ graceMs: 0 });
-    const members = await planCluster(directory.path, ['x', 'y', 'z']);
+    const members = await createMemberConfigs(directory.path, ['x', 'y', 'z']);
 
     // Restore the first member, and let the others load the backup through --initial-data. They
     // must still form one cluster.
@@ -205,7 +205,7 @@ describe('seeding a new cluster', () => {
     const path = join(directory.path, 'real.db');
     const saveResult = await etcdctlSnapshot('save', path, `--endpoints=${source.url}`);
     expect(saveResult.code, saveResult.stderr).toBe(0);
-    const members = await planCluster(directory.path, ['a', 'b', 'c']);
+    const members = await createMemberConfigs(directory.path, ['a', 'b', 'c']);
 
     await restore(path, members);
     await using cluster = await startAll(members);

@@ -8,22 +8,22 @@ import { once } from 'node:events';
 import { poll, systemClock } from '@corral/kit';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { exchange, formType, get } from '../support/exchange.js';
-import { planCluster, spawnEtcd2 } from '../support/etcd2.js';
+import { createMemberConfigs, spawnEtcd2 } from '../support/etcd2.js';
 import type { Etcd2 } from '../support/etcd2.js';
-import { canRun } from '../support/process-cluster.js';
+import { canSpawnEtcd2 } from '../support/process-cluster.js';
 import { createTestDir } from '../support/test-dir.js';
 
 type RunningMember = { readonly member: Etcd2; readonly url: string; readonly dir: string };
 
 async function startMember(umask = 0o022): Promise<RunningMember> {
   const dir = createTestDir();
-  const [plan] = await planCluster(dir, ['one']);
+  const [memberConfig] = await createMemberConfigs(dir, ['one']);
   const previousUmask = process.umask(umask);
-  const member = spawnEtcd2(plan!.args);
+  const member = spawnEtcd2(memberConfig!.args);
   process.umask(previousUmask);
   onTestFinished(() => member[Symbol.asyncDispose]());
   await member.waitForLog('ready to serve client requests');
-  return { member, url: plan!.url, dir };
+  return { member, url: memberConfig!.url, dir };
 }
 
 /** Lists `path` and everything under it, with permission bits. */
@@ -45,7 +45,7 @@ async function sendPartialRequest(url: string, text: string): Promise<Socket> {
   return socket;
 }
 
-describe.runIf(canRun)('member security', () => {
+describe.runIf(canSpawnEtcd2)('member security', () => {
   it('makes its files inaccessible to other users, whatever the umask', async () => {
     const { url, dir } = await startMember(0o000);
     await exchange(url, { method: 'PUT', path: '/v2/keys/a?value=1' });

@@ -6,8 +6,8 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { poll, systemClock } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
-import { disposeAll, etcd2Bin, planCluster, spawnEtcd2 } from '../support/etcd2.js';
-import type { ClusterMember, Etcd2 } from '../support/etcd2.js';
+import { disposeAll, etcd2Bin, createMemberConfigs, spawnEtcd2 } from '../support/etcd2.js';
+import type { MemberConfig, Etcd2 } from '../support/etcd2.js';
 import { sendForm, get, parseV2Response } from '../support/exchange.js';
 import { waitForStartup, temporaryDirectory } from '../support/member.js';
 import { cleanEnvironment, stopChild } from '../support/programs.js';
@@ -46,16 +46,19 @@ function spawnIsolated(args: readonly string[]): IsolatedProcess {
  * Returns the configurations of `count` single-member clusters that share one data directory but
  * use different ports.
  */
-async function planRivals(directory: string, count: number): Promise<readonly ClusterMember[]> {
+async function createCompetingConfigs(
+  directory: string,
+  count: number,
+): Promise<readonly MemberConfig[]> {
   const names = Array.from({ length: count }, (_, i) => `rival${i}`);
-  const plans = await planCluster(directory, names);
-  return plans.map((plan) => ({
-    ...plan,
-    args: [...plan.args, '-data-dir', join(directory, 'one'), ...singleMemberArgs(plan)],
+  const configs = await createMemberConfigs(directory, names);
+  return configs.map((config) => ({
+    ...config,
+    args: [...config.args, '-data-dir', join(directory, 'one'), ...singleMemberArgs(config)],
   }));
 }
 
-function singleMemberArgs({ name, peerUrl }: ClusterMember): string[] {
+function singleMemberArgs({ name, peerUrl }: MemberConfig): string[] {
   return ['-initial-cluster', `${name}=${peerUrl}`];
 }
 
@@ -73,13 +76,13 @@ describe('a second member on the same data directory', () => {
     'is rejected even if it cannot see the first member’s process',
     async () => {
       await using directory = await temporaryDirectory();
-      const [firstPlan, secondPlan] = await planRivals(directory.path, 2);
-      await using first = spawnIsolated(firstPlan!.args);
-      await waitForStartup(firstPlan!.url);
-      await using second = spawnIsolated(secondPlan!.args);
+      const [firstConfig, secondConfig] = await createCompetingConfigs(directory.path, 2);
+      await using first = spawnIsolated(firstConfig!.args);
+      await waitForStartup(firstConfig!.url);
+      await using second = spawnIsolated(secondConfig!.args);
 
       await waitForExit(second);
-      const putResponse = await sendForm(firstPlan!.url, 'PUT', '/v2/keys/a', 'value=1');
+      const putResponse = await sendForm(firstConfig!.url, 'PUT', '/v2/keys/a', 'value=1');
 
       expect(second.child.exitCode).toBe(1);
       expect(second.log()).toContain(
@@ -92,26 +95,26 @@ describe('a second member on the same data directory', () => {
 
   it.skipIf(!canUnshare)('takes over the directory after the first member is killed', async () => {
     await using directory = await temporaryDirectory();
-    const [firstPlan, secondPlan] = await planRivals(directory.path, 2);
-    const first = spawnIsolated(firstPlan!.args);
-    await waitForStartup(firstPlan!.url);
-    await sendForm(firstPlan!.url, 'PUT', '/v2/keys/kept', 'value=1');
+    const [firstConfig, secondConfig] = await createCompetingConfigs(directory.path, 2);
+    const first = spawnIsolated(firstConfig!.args);
+    await waitForStartup(firstConfig!.url);
+    await sendForm(firstConfig!.url, 'PUT', '/v2/keys/kept', 'value=1');
     await first[Symbol.asyncDispose]();
 
-    await using second = spawnIsolated(secondPlan!.args);
-    await waitForStartup(secondPlan!.url);
+    await using second = spawnIsolated(secondConfig!.args);
+    await waitForStartup(secondConfig!.url);
 
-    expect(parseV2Response(await get(secondPlan!.url, '/v2/keys/kept')).node?.value).toBe('1');
+    expect(parseV2Response(await get(secondConfig!.url, '/v2/keys/kept')).node?.value).toBe('1');
     expect(second.child.exitCode).toBeNull();
   });
 
   it('is rejected while the first member is paused by SIGSTOP', async () => {
     await using directory = await temporaryDirectory();
-    const [firstPlan, secondPlan] = await planRivals(directory.path, 2);
-    await using first = spawnEtcd2(firstPlan!.args);
-    await waitForStartup(firstPlan!.url);
+    const [firstConfig, secondConfig] = await createCompetingConfigs(directory.path, 2);
+    await using first = spawnEtcd2(firstConfig!.args);
+    await waitForStartup(firstConfig!.url);
     first.child.kill('SIGSTOP');
-    await using second = spawnEtcd2(secondPlan!.args);
+    await using second = spawnEtcd2(secondConfig!.args);
 
     expect(await second.waitForExit()).toBe(1);
     expect(second.stderr()).toContain(`${lockedMessage} ${first.child.pid ?? 0}.`);
@@ -119,10 +122,10 @@ describe('a second member on the same data directory', () => {
 
   it('starts on a copy of the directory despite the copied lock files', async () => {
     await using directory = await temporaryDirectory();
-    const [firstPlan, secondPlan] = await planRivals(directory.path, 2);
-    const first = spawnEtcd2(firstPlan!.args);
-    await waitForStartup(firstPlan!.url);
-    await sendForm(firstPlan!.url, 'PUT', '/v2/keys/kept', 'value=1');
+    const [firstConfig, secondConfig] = await createCompetingConfigs(directory.path, 2);
+    const first = spawnEtcd2(firstConfig!.args);
+    await waitForStartup(firstConfig!.url);
+    await sendForm(firstConfig!.url, 'PUT', '/v2/keys/kept', 'value=1');
     await first[Symbol.asyncDispose]();
     const [from, to] = [join(directory.path, 'one'), join(directory.path, 'copy')];
     const copyResult = spawnSync('cp', ['-a', from, to], { encoding: 'utf8' });
@@ -130,24 +133,24 @@ describe('a second member on the same data directory', () => {
     const lockContent = JSON.parse(readFileSync(lockPath, 'utf8')) as object;
     writeFileSync(lockPath, JSON.stringify({ ...lockContent, bootId: 'the boot before' }));
 
-    await using restarted = spawnEtcd2(firstPlan!.args);
-    await waitForStartup(firstPlan!.url);
-    await using copy = spawnEtcd2([...secondPlan!.args, '-data-dir', to]);
-    await waitForStartup(secondPlan!.url);
+    await using restarted = spawnEtcd2(firstConfig!.args);
+    await waitForStartup(firstConfig!.url);
+    await using copy = spawnEtcd2([...secondConfig!.args, '-data-dir', to]);
+    await waitForStartup(secondConfig!.url);
 
     expect([copyResult.status, copyResult.stderr]).toEqual([0, '']);
-    expect(parseV2Response(await get(secondPlan!.url, '/v2/keys/kept')).node?.value).toBe('1');
+    expect(parseV2Response(await get(secondConfig!.url, '/v2/keys/kept')).node?.value).toBe('1');
     expect([restarted.child.exitCode, copy.child.exitCode]).toEqual([null, null]);
   });
 });
 
 it('lets exactly one of ten concurrent members take over a killed member’s directory', async () => {
   await using directory = await temporaryDirectory();
-  const plans = await planRivals(directory.path, 10);
-  const killed = spawnEtcd2(plans[0]!.args);
-  await waitForStartup(plans[0]!.url);
+  const configs = await createCompetingConfigs(directory.path, 10);
+  const killed = spawnEtcd2(configs[0]!.args);
+  await waitForStartup(configs[0]!.url);
   await killed[Symbol.asyncDispose]();
-  const servers = plans.map((plan) => spawnEtcd2(plan.args));
+  const servers = configs.map((config) => spawnEtcd2(config.args));
   await using _cleanup = disposeAll(servers);
 
   const running = await poll(

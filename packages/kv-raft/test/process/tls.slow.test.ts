@@ -4,16 +4,16 @@ import { readFileSync } from 'node:fs';
 import { Connections } from '@corral/etcd-client';
 import { createTestAuthority, hasOpenssl } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
-import { planCluster, spawnEtcd2 } from '../support/etcd2.js';
+import { createMemberConfigs, spawnEtcd2 } from '../support/etcd2.js';
 import { temporaryDirectory } from '../support/member.js';
 
 it.runIf(hasOpenssl)('serves clients over TLS from the built etcd2', async () => {
   await using directory = await temporaryDirectory();
   const ca = createTestAuthority(directory.path);
   const { cert, key } = ca.issue('node');
-  const [plan] = await planCluster(directory.path, ['one']);
-  const url = plan!.url.replace('http:', 'https:');
-  const args = plan!.args.map((arg) => (arg === plan!.url ? url : arg));
+  const [memberConfig] = await createMemberConfigs(directory.path, ['one']);
+  const url = memberConfig!.url.replace('http:', 'https:');
+  const args = memberConfig!.args.map((arg) => (arg === memberConfig!.url ? url : arg));
   await using etcd2 = spawnEtcd2([...args, '-cert-file', cert, '-key-file', key]);
   await etcd2.waitForLog('ready to serve client requests');
   const connections = new Connections({ ca: [readFileSync(ca.cert, 'utf8')] });

@@ -5,8 +5,8 @@ import type { ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
 import { poll, systemClock } from '@corral/kit';
 import { expect, it, onTestFinished } from 'vitest';
-import { planCluster, spawnEtcd2 } from '../support/etcd2.js';
-import type { ClusterMember } from '../support/etcd2.js';
+import { createMemberConfigs, spawnEtcd2 } from '../support/etcd2.js';
+import type { MemberConfig } from '../support/etcd2.js';
 import { exchange, listMembers } from '../support/exchange.js';
 import { waitForStartup, temporaryDirectory } from '../support/member.js';
 import { cleanEnvironment, stopChild, hasEtcd } from '../support/programs.js';
@@ -25,21 +25,21 @@ const startRealEtcd: StartServer = (args) =>
 
 async function startCluster(start: StartServer) {
   const directory = await temporaryDirectory();
-  const plan = await planCluster(directory.path, ['a', 'b', 'c']);
+  const memberConfigs = await createMemberConfigs(directory.path, ['a', 'b', 'c']);
   const toEtcdArgs = (args: readonly string[]): string[] => [
     ...args.map((arg) => arg.replace(/^-(?=[a-z])/, '--')),
     '--enable-v2',
   ];
-  const started = plan.map(({ args }) => start(toEtcdArgs(args)));
+  const processes = memberConfigs.map(({ args }) => start(toEtcdArgs(args)));
   onTestFinished(async () => {
-    await Promise.all(started.map((child) => stopChild(child, 'SIGKILL')));
+    await Promise.all(processes.map((child) => stopChild(child, 'SIGKILL')));
     await directory[Symbol.asyncDispose]();
   });
-  await Promise.all(plan.map(({ url }) => waitForStartup(url)));
-  return { plan, started };
+  await Promise.all(memberConfigs.map(({ url }) => waitForStartup(url)));
+  return { memberConfigs, processes };
 }
 
-function outcomeOf(request: Promise<unknown>): Promise<string> {
+function describeOutcome(request: Promise<unknown>): Promise<string> {
   return request.then(
     () => 'done',
     (error: unknown) => (error as Error).message.replace('etcdserver: ', ''),
@@ -56,7 +56,7 @@ let probeCount = 0;
 async function probeMembershipChange(client: V3Client): Promise<string> {
   probeCount += 1;
   const peerUrls = [`http://127.0.${Math.floor(probeCount / 250)}.${(probeCount % 250) + 1}:9`];
-  const addOutcome = await outcomeOf(client.call('memberAdd', { peerUrls, isLearner: true }));
+  const addOutcome = await describeOutcome(client.call('memberAdd', { peerUrls, isLearner: true }));
   if (addOutcome !== 'done') return addOutcome;
   // Only one learner is allowed. If its removal failed, for example during an election, all later
   // probes would be rejected.
@@ -70,7 +70,7 @@ async function probeMembershipChange(client: V3Client): Promise<string> {
 async function removeLearners(client: V3Client): Promise<boolean> {
   const { members } = await client.call('memberList', {});
   const learners = members.filter(({ isLearner }) => isLearner);
-  const removals = learners.map(({ id }) => outcomeOf(client.call('memberRemove', { id })));
+  const removals = learners.map(({ id }) => describeOutcome(client.call('memberRemove', { id })));
   return (await Promise.all(removals)).every((result) => result === 'done');
 }
 
@@ -89,28 +89,30 @@ function waitForProbeOutcome(client: V3Client, expected: string): Promise<true> 
 async function waitUntilUnhealthy(client: V3Client): Promise<void> {
   await waitForProbeOutcome(client, 'unhealthy cluster');
   const write = () => client.call('put', { key: 'k', value: 'u' });
-  await poll(async () => ((await outcomeOf(write())) === 'done' ? true : undefined), {
+  await poll(async () => ((await describeOutcome(write())) === 'done' ? true : undefined), {
     ...pollOptions,
     what: 'the surviving members to accept a write',
   });
 }
 
 /** Tries membership changes and writes through both APIs. `stopped` is the member that is down. */
-async function runScenario([a, b, stopped]: readonly ClusterMember[], client: V3Client) {
+async function runScenario([a, b, stopped]: readonly MemberConfig[], client: V3Client) {
   const members = await listMembers(a!.url);
-  const idOf = ({ name }: ClusterMember): string =>
+  const idOf = ({ name }: MemberConfig): string =>
     members.find((member) => member.name === name)!.id;
-  const remove = (member: ClusterMember): Promise<string> =>
-    outcomeOf(client.call('memberRemove', { id: BigInt(`0x${idOf(member)}`) }));
+  const remove = (member: MemberConfig): Promise<string> =>
+    describeOutcome(client.call('memberRemove', { id: BigInt(`0x${idOf(member)}`) }));
   const path = `/v2/members/${idOf(b!)}`;
   return {
     'remove a running member': await remove(b!),
     'remove a running member through v2': (await exchange(a!.url, { method: 'DELETE', path }))
       .status,
-    'add a member': await outcomeOf(client.call('memberAdd', { peerUrls: ['http://127.0.0.1:9'] })),
-    write: await outcomeOf(client.call('put', { key: 'k', value: 'v' })),
+    'add a member': await describeOutcome(
+      client.call('memberAdd', { peerUrls: ['http://127.0.0.1:9'] }),
+    ),
+    write: await describeOutcome(client.call('put', { key: 'k', value: 'v' })),
     'remove the stopped member': await remove(stopped!),
-    'write again': await outcomeOf(client.call('put', { key: 'k', value: 'w' })),
+    'write again': await describeOutcome(client.call('put', { key: 'k', value: 'w' })),
   };
 }
 
@@ -126,31 +128,31 @@ const expectedOutcomes = {
 it.runIf(hasEtcd)(
   'etcd 3.4 rejects membership changes that would endanger the remaining quorum',
   async () => {
-    const { plan, started } = await startCluster(startRealEtcd);
-    using client = new V3Client(plan[0]!.url);
+    const { memberConfigs, processes } = await startCluster(startRealEtcd);
+    using client = new V3Client(memberConfigs[0]!.url);
     await waitForProbeOutcome(client, 'done');
 
-    await stopChild(started[2]!, 'SIGKILL');
+    await stopChild(processes[2]!, 'SIGKILL');
     await waitUntilUnhealthy(client);
 
-    expect(await runScenario(plan, client)).toEqual(expectedOutcomes);
+    expect(await runScenario(memberConfigs, client)).toEqual(expectedOutcomes);
   },
 );
 
 it('Corral rejects unsafe membership changes once a member has exited, but not while it is paused', async () => {
-  const { plan, started } = await startCluster(startCorral);
-  using firstClient = new V3Client(plan[0]!.url);
+  const { memberConfigs, processes } = await startCluster(startCorral);
+  using firstClient = new V3Client(memberConfigs[0]!.url);
   await waitForProbeOutcome(firstClient, 'done');
   // Pause a follower, because requests to a paused leader would block.
   const { leader } = await firstClient.call('status', {});
-  const leaderMember = (await listMembers(plan[0]!.url)).find(
+  const leaderMember = (await listMembers(memberConfigs[0]!.url)).find(
     ({ id }) => BigInt(`0x${id}`) === leader,
   );
-  const leaderIndex = plan.findIndex(({ name }) => name === leaderMember?.name);
+  const leaderIndex = memberConfigs.findIndex(({ name }) => name === leaderMember?.name);
   const [a, b, stopped] = [0, 1, 2].map((i) => (leaderIndex + i) % 3) as [number, number, number];
-  using client = new V3Client(plan[a]!.url);
+  using client = new V3Client(memberConfigs[a]!.url);
 
-  const pausedProcess = started[stopped]!;
+  const pausedProcess = processes[stopped]!;
   pausedProcess.kill('SIGSTOP');
   const pausedAt = systemClock.now();
   while (systemClock.now() - pausedAt < pauseMs)
@@ -158,5 +160,7 @@ it('Corral rejects unsafe membership changes once a member has exited, but not w
   await stopChild(pausedProcess, 'SIGKILL');
   await waitUntilUnhealthy(client);
 
-  expect(await runScenario([plan[a]!, plan[b]!, plan[stopped]!], client)).toEqual(expectedOutcomes);
+  expect(
+    await runScenario([memberConfigs[a]!, memberConfigs[b]!, memberConfigs[stopped]!], client),
+  ).toEqual(expectedOutcomes);
 });

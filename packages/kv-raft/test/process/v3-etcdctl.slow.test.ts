@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { describe, expect, it } from 'vitest';
 import { sharedCluster } from '../support/etcd2.js';
-import type { ClusterMember } from '../support/etcd2.js';
+import type { MemberConfig } from '../support/etcd2.js';
 import { get } from '../support/exchange.js';
 import { cleanEnvironment, hasEtcdctl } from '../support/programs.js';
 import { V3Client } from '../support/v3-client.js';
@@ -13,10 +13,10 @@ import { V3Client } from '../support/v3-client.js';
 const run = promisify(execFile);
 
 const cluster = sharedCluster('--enable-v3');
-const { plan, processes } = cluster;
+const { members: allMembers, processes } = cluster;
 
 /** Runs etcdctl with `members` as its endpoints, and returns its stdout. */
-async function etcdctl(members: readonly ClusterMember[], ...args: string[]): Promise<string> {
+async function etcdctl(members: readonly MemberConfig[], ...args: string[]): Promise<string> {
   const endpoints = members.map(({ url }) => url).join(',');
   const env = cleanEnvironment({ ETCDCTL_API: '3' });
   const { stdout } = await run('etcdctl', ['--endpoints', endpoints, ...args], { env });
@@ -24,30 +24,30 @@ async function etcdctl(members: readonly ClusterMember[], ...args: string[]): Pr
 }
 
 async function findLeaderIndex(): Promise<number> {
-  const states = await Promise.all(plan.map(({ url }) => get(url, '/v2/stats/self')));
+  const states = await Promise.all(allMembers.map(({ url }) => get(url, '/v2/stats/self')));
   return states.findIndex(({ body }) => body.includes('StateLeader'));
 }
 
 describe.runIf(hasEtcdctl)('etcdctl 3.4', () => {
   it('puts, reads and deletes through every member', async () => {
-    for (const member of plan) {
+    for (const member of allMembers) {
       expect(await etcdctl([member], 'put', `k/${member.name}`, '1')).toBe('OK\n');
     }
 
-    for (const member of plan) {
+    for (const member of allMembers) {
       const keys = await etcdctl([member], 'get', '--prefix', 'k/', '--print-value-only');
       expect(keys).toBe('1\n1\n1\n');
     }
-    expect(await etcdctl(plan, 'del', '--prefix', 'k/')).toBe('3\n');
+    expect(await etcdctl(allMembers, 'del', '--prefix', 'k/')).toBe('3\n');
   });
 
   it('authenticates users on every member, and stores no plaintext password on disk', async () => {
     const password = 'a-word-that-nothing-else-has';
     const asRoot = ['--user', `root:${password}`];
-    await etcdctl(plan, 'user', 'add', `root:${password}`);
-    await etcdctl(plan, 'user', 'grant-role', 'root', 'root');
-    await etcdctl(plan, 'auth', 'enable');
-    const clients = plan.map(({ url }) => new V3Client(url));
+    await etcdctl(allMembers, 'user', 'add', `root:${password}`);
+    await etcdctl(allMembers, 'user', 'grant-role', 'root', 'root');
+    await etcdctl(allMembers, 'auth', 'enable');
+    const clients = allMembers.map(({ url }) => new V3Client(url));
 
     const userLists: unknown[] = [];
     for (const client of clients) {
@@ -59,7 +59,7 @@ describe.runIf(hasEtcdctl)('etcdctl 3.4', () => {
       userLists.push(...lists.map(({ users }) => users));
     }
     for (const client of clients) client[Symbol.dispose]();
-    await etcdctl(plan, ...asRoot, 'auth', 'disable');
+    await etcdctl(allMembers, ...asRoot, 'auth', 'disable');
 
     expect(userLists).toEqual(Array.from({ length: 9 }, () => ['root']));
     const paths = readdirSync(cluster.dir, { recursive: true, withFileTypes: true })
@@ -71,11 +71,11 @@ describe.runIf(hasEtcdctl)('etcdctl 3.4', () => {
   });
 
   it('keeps acknowledged writes and stays available when the leader is killed', async () => {
-    await etcdctl(plan, 'put', 'kept', 'before');
+    await etcdctl(allMembers, 'put', 'kept', 'before');
     const leaderIndex = await findLeaderIndex();
 
     processes[leaderIndex]!.child.kill('SIGKILL');
-    const survivors = plan.filter((_member, index) => index !== leaderIndex);
+    const survivors = allMembers.filter((_member, index) => index !== leaderIndex);
 
     expect(await etcdctl(survivors, 'get', 'kept', '--print-value-only')).toBe('before\n');
     expect(await etcdctl(survivors, 'put', 'kept', 'after')).toBe('OK\n');

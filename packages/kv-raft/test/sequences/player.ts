@@ -6,7 +6,7 @@ import { exchange, formType, get, open, parseV2Response } from '../support/excha
 import type { RawResponse, RawRequest } from '../support/exchange.js';
 import { formatBody, formatHead, formatShape } from './masks.js';
 import type { Scope } from './masks.js';
-import { isMarked } from './sequence.js';
+import { differsFromEtcd } from './sequence.js';
 import type { Sequence } from './sequence.js';
 
 type Watch = { readonly response: IncomingMessage; readonly lines: AsyncIterator<string> };
@@ -56,7 +56,7 @@ export class Player {
     const run = new SequenceRun(this.#url, { baseIndex, directory, memberId, peerUrl });
     try {
       for (const step of sequence.steps) {
-        if (options.skipMarked && isMarked(step)) responses.push(['(not compared)']);
+        if (options.skipMarked && differsFromEtcd(step)) responses.push(['(not compared)']);
         else responses.push(await run.step(step.request));
       }
     } finally {

@@ -51,7 +51,7 @@ function renderSequence({ name, steps }: Sequence): string {
 }
 
 /** Whether Corral intentionally differs from etcd 3.4 in this step. */
-export function isMarked(step: Step): boolean {
+export function differsFromEtcd(step: Step): boolean {
   return step.request.some((line) => line.startsWith('~ '));
 }
 
@@ -69,7 +69,7 @@ export function withoutMarked({ name, steps }: Sequence): Sequence {
   return {
     name,
     steps: steps.map((step) =>
-      isMarked(step) ? { request: step.request, response: ['(not compared)'] } : step,
+      differsFromEtcd(step) ? { request: step.request, response: ['(not compared)'] } : step,
     ),
   };
 }

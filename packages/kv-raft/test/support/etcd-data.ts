@@ -88,7 +88,7 @@ export function checksums(dir: string): Readonly<Record<string, string>> {
  * A data directory packed into one small file, without the WAL's preallocated space. `served` is
  * what etcd returned for it.
  */
-type Fixture = { readonly served: V2State; readonly files: Readonly<Record<string, string>> };
+type PackedDataDir = { readonly served: V2State; readonly files: Readonly<Record<string, string>> };
 
 const fixturePath = join(import.meta.dirname, '../fixtures/etcd-3.4.json');
 
@@ -100,13 +100,16 @@ export function writeFixture(dataDir: string, state: V2State): void {
     const padding = Buffer.alloc(name.endsWith('.wal') ? 4096 : 0);
     return [name, gzipSync(Buffer.concat([used, padding]), { level: 9 }).toString('base64')];
   });
-  const fixture: Fixture = { served: state, files: Object.fromEntries(files) as Fixture['files'] };
+  const fixture: PackedDataDir = {
+    served: state,
+    files: Object.fromEntries(files) as PackedDataDir['files'],
+  };
   writeFileSync(fixturePath, `${JSON.stringify(fixture, undefined, 1)}\n`);
 }
 
 /** Unpacks the fixture into `dataDir`, and returns the state that the real etcd served from it. */
 export function unpackFixture(dataDir: string): V2State {
-  const fixture = JSON.parse(readFileSync(fixturePath, 'utf8')) as Fixture;
+  const fixture = JSON.parse(readFileSync(fixturePath, 'utf8')) as PackedDataDir;
   for (const [name, text] of Object.entries(fixture.files)) {
     mkdirSync(dirname(join(dataDir, name)), { recursive: true });
     writeFileSync(join(dataDir, name), gunzipSync(Buffer.from(text, 'base64')));

@@ -82,23 +82,23 @@ export function disposeAll(resources: readonly AsyncDisposable[]): AsyncDisposab
 export type SharedCluster = {
   /** The parent of the members' data directories, which are named after the members. */
   dir: string;
-  readonly plan: ClusterMember[];
+  readonly members: MemberConfig[];
   readonly processes: Etcd2[];
 };
 
 /** Starts three etcd2 processes that all tests of a file share. The result is empty until `beforeAll` has run. */
 export function sharedCluster(...extraArgs: readonly string[]): SharedCluster {
-  const cluster: SharedCluster = { dir: '', plan: [], processes: [] };
-  const { plan, processes } = cluster;
+  const cluster: SharedCluster = { dir: '', members: [], processes: [] };
+  const { members, processes } = cluster;
   let directory: AsyncDisposable | undefined;
   beforeAll(async () => {
     const tempDir = await temporaryDirectory();
     directory = tempDir;
     cluster.dir = tempDir.path;
-    plan.push(...(await planCluster(tempDir.path, ['a', 'b', 'c'])));
-    processes.push(...plan.map(({ args }) => spawnEtcd2([...args, ...extraArgs])));
+    members.push(...(await createMemberConfigs(tempDir.path, ['a', 'b', 'c'])));
+    processes.push(...members.map(({ args }) => spawnEtcd2([...args, ...extraArgs])));
     await Promise.all(processes.map((etcd) => etcd.waitForLog('published')));
-    await Promise.all(plan.map(({ url }) => waitForStartup(url)));
+    await Promise.all(members.map(({ url }) => waitForStartup(url)));
   }, 60_000);
   afterAll(async () => {
     for (const etcd of processes) await etcd[Symbol.asyncDispose]();
@@ -107,7 +107,7 @@ export function sharedCluster(...extraArgs: readonly string[]): SharedCluster {
   return cluster;
 }
 
-export type ClusterMember = {
+export type MemberConfig = {
   readonly name: string;
   readonly url: string;
   readonly peerUrl: string;
@@ -115,10 +115,10 @@ export type ClusterMember = {
 };
 
 /** Builds the flags for the members of a static cluster, on ports that are currently free. */
-export async function planCluster(
+export async function createMemberConfigs(
   directory: string,
   names: readonly string[],
-): Promise<readonly ClusterMember[]> {
+): Promise<readonly MemberConfig[]> {
   const ports = await freePorts(2 * names.length);
   const members = names.map((name, i) => ({
     name,

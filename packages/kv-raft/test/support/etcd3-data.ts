@@ -187,7 +187,7 @@ export const recordedReleases = readdirSync(fixturesDir).flatMap((name) => {
   return release === undefined ? [] : [release];
 });
 
-type Fixture = { readonly served: V3State; readonly files: Readonly<Record<string, string>> };
+type PackedDataDir = { readonly served: V3State; readonly files: Readonly<Record<string, string>> };
 
 /** Saves a data directory as a fixture, without the preallocated space at the end of the WAL. */
 export function recordFixture(release: string, dataDir: string, state: V3State): void {
@@ -200,14 +200,14 @@ export function recordFixture(release: string, dataDir: string, state: V3State):
         : undefined;
       return [name, gzipSync(bytes.subarray(0, end), { level: 9 }).toString('base64')];
     });
-  const fixture = { served: state, files: Object.fromEntries(files) as Fixture['files'] };
+  const fixture = { served: state, files: Object.fromEntries(files) as PackedDataDir['files'] };
   const path = join(fixturesDir, `etcd-${release}-v3.json`);
   writeFileSync(path, `${JSON.stringify(fixture, undefined, 1)}\n`);
 }
 
 export function unpackRecordedFixture(release: string, dataDir: string): V3State {
   const path = join(fixturesDir, `etcd-${release}-v3.json`);
-  const { served: state, files } = JSON.parse(readFileSync(path, 'utf8')) as Fixture;
+  const { served: state, files } = JSON.parse(readFileSync(path, 'utf8')) as PackedDataDir;
   for (const [name, text] of Object.entries(files)) {
     mkdirSync(dirname(join(dataDir, name)), { recursive: true });
     writeFileSync(join(dataDir, name), gunzipSync(Buffer.from(text, 'base64')));

@@ -32,8 +32,8 @@ class RecordingCore extends RaftNode {
 }
 
 /** The peer that acts as the leader, unless the test calls `becomeLeader`. */
-const leader = 'b2';
-export const bootstrapEntries: readonly Entry[] = [leader, 'a1', 'c3'].map((id, i) =>
+const leaderId = 'b2';
+export const bootstrapEntries: readonly Entry[] = [leaderId, 'a1', 'c3'].map((id, i) =>
   memberEntry(i + 1, id),
 );
 
@@ -44,12 +44,12 @@ export class MemberHarness implements Transport {
   readonly clock: ManualClock;
   readonly storage: MemoryStorage;
   readonly server: EtcdServer;
-  readonly fatal: readonly unknown[];
+  readonly fatalErrors: readonly unknown[];
   readonly sent: SentMessage[] = [];
   /** Every peer list that the member has passed to `setPeers`. */
   readonly peerLists: (readonly PeerAddress[])[] = [];
-  readonly levels: number[] = [];
-  removed: readonly NodeId[] = [];
+  readonly requiredLevels: number[] = [];
+  removedIds: readonly NodeId[] = [];
   isClosed = false;
   readonly #connected = new Set<NodeId>();
   #core: RecordingCore | undefined;
@@ -73,7 +73,7 @@ export class MemberHarness implements Transport {
     this.clock = cluster.clock;
     const { server, fatalErrors } = cluster.start('a1', this.storage);
     this.server = server;
-    this.fatal = fatalErrors;
+    this.fatalErrors = fatalErrors;
     onTestFinished(() => server.close());
   }
 
@@ -106,7 +106,7 @@ export class MemberHarness implements Transport {
 
   /** Connects both peers, and makes b2 the leader. */
   async becomeFollower(term = 5): Promise<void> {
-    for (const id of [leader, 'c3']) if (!this.#connected.has(id)) await this.connectPeer(id);
+    for (const id of [leaderId, 'c3']) if (!this.#connected.has(id)) await this.connectPeer(id);
     await this.receive({ kind: 'heartbeat', term, readRound: 0, commit: 0 });
   }
 
@@ -118,7 +118,7 @@ export class MemberHarness implements Transport {
   }
 
   async receive(message: Record<string, unknown> & { readonly kind: Message['kind'] }) {
-    this.server.onMessage({ from: leader, to: 'a1', ...message } as unknown as Message);
+    this.server.onMessage({ from: leaderId, to: 'a1', ...message } as unknown as Message);
     await runEventLoop();
   }
 
@@ -152,11 +152,11 @@ export class MemberHarness implements Transport {
   }
 
   setRemoved(ids: ReadonlySet<NodeId>): void {
-    this.removed = [...ids];
+    this.removedIds = [...ids];
   }
 
   requireLevel(level: number): void {
-    this.levels.push(level);
+    this.requiredLevels.push(level);
   }
 
   connected(node: NodeId): boolean {

@@ -40,7 +40,7 @@ type Directory = {
   durable: DirectoryEntries;
 };
 
-export class MachineStopped extends Error {}
+export class MachineStoppedError extends Error {}
 
 export class MemoryDisk implements DiskFs {
   intercept: (operation: Operation) => void = () => undefined;
@@ -63,7 +63,7 @@ export class MemoryDisk implements DiskFs {
     this.intercept = () => {
       count += 1;
       if (count >= operationNumber)
-        throw new MachineStopped(`stopped at operation ${operationNumber}`);
+        throw new MachineStoppedError(`stopped at operation ${operationNumber}`);
     };
   }
 
@@ -130,7 +130,7 @@ export class MemoryDisk implements DiskFs {
       try {
         this.#recordOperation('sync', path);
       } catch (error) {
-        if (!(error instanceof MachineStopped)) inode.dirty = [];
+        if (!(error instanceof MachineStoppedError)) inode.dirty = [];
         throw error;
       }
       const synced = Buffer.alloc(inode.cached.length);

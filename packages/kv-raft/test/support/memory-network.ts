@@ -94,8 +94,8 @@ export class MemoryTransport implements Transport {
   readonly #self: NodeId;
   readonly #snapshots: SnapshotFiles;
   readonly #peers = new Set<NodeId>();
-  readonly #up = new Set<NodeId>();
-  #started: ReadonlySet<NodeId> = new Set();
+  readonly #connectedPeers = new Set<NodeId>();
+  #startedPeers: ReadonlySet<NodeId> = new Set();
   #removed: ReadonlySet<NodeId> = new Set();
 
   constructor(network: MemoryNetwork, self: NodeId, snapshots: SnapshotFiles) {
@@ -109,20 +109,20 @@ export class MemoryTransport implements Transport {
   }
 
   /** Whether this member knows that `id` has run before. The real transport reports that in its handshake. */
-  knowsStarted(id: NodeId): boolean {
-    return this.#started.has(id);
+  hasPeerStarted(id: NodeId): boolean {
+    return this.#startedPeers.has(id);
   }
 
   /** Reports the connection to `id` as up or down if its state has changed. */
   updateConnection(id: NodeId, reason: PeerDownReason): void {
     const other = this.#peers.has(id) ? this.#network.findReachable(this.#self, id) : undefined;
     const isReachable = other !== undefined;
-    if (isReachable === this.#up.has(id)) return;
-    if (isReachable) this.#up.add(id);
-    else this.#up.delete(id);
+    if (isReachable === this.#connectedPeers.has(id)) return;
+    if (isReachable) this.#connectedPeers.add(id);
+    else this.#connectedPeers.delete(id);
     const events = this.#network.events(this.#self);
     setImmediate(() => {
-      if (other?.transport.knowsStarted(this.#self) === true) events?.onStartedBefore();
+      if (other?.transport.hasPeerStarted(this.#self) === true) events?.onStartedBefore();
       if (isReachable) events?.onPeerUp(id);
       else events?.onPeerDown(id, reason);
     });
@@ -141,7 +141,7 @@ export class MemoryTransport implements Transport {
 
   setPeers(peers: readonly PeerAddress[]): void {
     const ids = peers.map(({ id }) => id);
-    this.#started = new Set(peers.filter(({ hasStarted }) => hasStarted).map(({ id }) => id));
+    this.#startedPeers = new Set(peers.filter(({ hasStarted }) => hasStarted).map(({ id }) => id));
     const affectedIds = new Set([...this.#peers, ...ids]);
     this.#peers.clear();
     for (const id of ids) this.#peers.add(id);
@@ -154,7 +154,7 @@ export class MemoryTransport implements Transport {
   }
 
   connected(node: NodeId): boolean {
-    return this.#up.has(node);
+    return this.#connectedPeers.has(node);
   }
 
   isSilent(node: NodeId): boolean {
@@ -167,13 +167,13 @@ export class MemoryTransport implements Transport {
 
   close(): Promise<void> {
     this.#peers.clear();
-    this.#up.clear();
+    this.#connectedPeers.clear();
     this.#network.leave(this.#self);
     return Promise.resolve();
   }
 
   #deliver(to: NodeId, message: Message | HostMessage, { type, parts }: Encoded): void {
-    if (!this.#up.has(to) || this.#network.shouldDrop(message, this.#self, to)) return;
+    if (!this.#connectedPeers.has(to) || this.#network.shouldDrop(message, this.#self, to)) return;
     const payload = Buffer.concat(parts);
     this.#network.scheduleDelivery(this.#self, to, () => {
       const member = this.#network.findReachable(this.#self, to);
@@ -187,7 +187,9 @@ export class MemoryTransport implements Transport {
 
   async #sendSnapshot(message: Message & { readonly kind: 'snapshot' }): Promise<void> {
     const { to, meta } = message;
-    const member = this.#up.has(to) ? this.#network.findReachable(this.#self, to) : undefined;
+    const member = this.#connectedPeers.has(to)
+      ? this.#network.findReachable(this.#self, to)
+      : undefined;
     const dropped = this.#network.shouldDrop(message, this.#self, to);
     if (member !== undefined && !dropped) {
       const writer = await member.transport.#snapshots.create(meta);

@@ -19,8 +19,8 @@ type HeldSave = {
 
 export class MemoryStorage implements Storage {
   readonly identity: Identity;
-  readonly saved: SaveBatch[] = [];
-  readonly committed: SnapshotMeta[] = [];
+  readonly savedBatches: SaveBatch[] = [];
+  readonly committedSnapshots: SnapshotMeta[] = [];
   /** Awaited before a snapshot is created. May throw. */
   beforeSnapshot: () => Promise<void> | void = () => undefined;
   /** Awaited before a snapshot is read. */
@@ -32,7 +32,7 @@ export class MemoryStorage implements Storage {
   readonly #spaceListeners: ((state: 'full' | 'ok') => void)[] = [];
   readonly #failureListeners: ((error: unknown) => void)[] = [];
   #held: HeldSave[] = [];
-  #holding = false;
+  #isHolding = false;
   #failure: StorageFailure | undefined;
 
   constructor(identity: Identity, entries: readonly Entry[], hardState: HardState) {
@@ -43,16 +43,16 @@ export class MemoryStorage implements Storage {
 
   get stats(): StorageStats {
     const lastSavedIndex = this.#entries.at(-1)?.index ?? this.#snapshot?.index ?? 0;
-    return { fsyncs: this.saved.length, lastFsyncMs: 0, lastSavedIndex };
+    return { fsyncs: this.savedBatches.length, lastFsyncMs: 0, lastSavedIndex };
   }
 
   /** Blocks all saves until `release` is called. */
   hold(): void {
-    this.#holding = true;
+    this.#isHolding = true;
   }
 
   release(): void {
-    this.#holding = false;
+    this.#isHolding = false;
     for (const { batch, done } of this.#held.splice(0)) {
       this.#write(batch);
       done();
@@ -72,7 +72,7 @@ export class MemoryStorage implements Storage {
   /** Returns the state that a restarted member would find. Saves that are still blocked are lost. */
   recover(): RecoveredState {
     this.#held = [];
-    this.#holding = false;
+    this.#isHolding = false;
     const meta = this.#snapshot;
     const hardState = {
       ...this.#hardState,
@@ -90,7 +90,7 @@ export class MemoryStorage implements Storage {
   save(batch: SaveBatch): Promise<void> {
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
     return new Promise((resolve, reject) => {
-      if (this.#holding) {
+      if (this.#isHolding) {
         this.#held.push({ batch, done: resolve, fail: reject });
         return;
       }
@@ -118,7 +118,7 @@ export class MemoryStorage implements Storage {
   }
 
   commitSnapshot(meta: SnapshotMeta): Promise<void> {
-    this.committed.push(meta);
+    this.committedSnapshots.push(meta);
     if (meta.index > (this.#snapshot?.index ?? 0)) this.#snapshot = meta;
     return Promise.resolve();
   }
@@ -148,7 +148,7 @@ export class MemoryStorage implements Storage {
   }
 
   #write(batch: SaveBatch): void {
-    this.saved.push(batch);
+    this.savedBatches.push(batch);
     this.#hardState = batch.hardState ?? this.#hardState;
     if (batch.installed !== undefined) {
       this.#snapshot = batch.installed;

@@ -14,9 +14,9 @@ const isBuilt = existsSync(join(import.meta.dirname, '../../dist/main.js'));
 const hasStrace = spawnSync('strace', ['-V']).status === 0;
 
 /** Whether tests can spawn etcd2 processes. If not, the reason is printed to stderr. */
-export const canRun = checkPrerequisite(isBuilt, 'packages/kv-raft is not built');
-export const canInject = checkPrerequisite(
-  canRun && hasStrace,
+export const canSpawnEtcd2 = checkPrerequisite(isBuilt, 'packages/kv-raft is not built');
+export const canInjectDiskErrors = checkPrerequisite(
+  canSpawnEtcd2 && hasStrace,
   'strace is not installed, or nothing is built',
 );
 

@@ -51,9 +51,9 @@ async function createFixture(): Promise<Fixture> {
   };
 }
 
-type MemberPlan = { readonly name: string; readonly peerUrl: string; readonly clientUrl: string };
+type MemberConfig = { readonly name: string; readonly peerUrl: string; readonly clientUrl: string };
 
-async function planMembers(names: readonly string[]): Promise<MemberPlan[]> {
+async function allocateMembers(names: readonly string[]): Promise<MemberConfig[]> {
   const ports = await freePorts(2 * names.length);
   return names.map((name, i) => ({
     name,
@@ -64,8 +64,8 @@ async function planMembers(names: readonly string[]): Promise<MemberPlan[]> {
 
 async function startMember(
   { dir, tls, cleanups }: Fixture,
-  { name, peerUrl, clientUrl }: MemberPlan,
-  members: readonly MemberPlan[],
+  { name, peerUrl, clientUrl }: MemberConfig,
+  members: readonly MemberConfig[],
   extraArgs: readonly string[] = [],
 ): Promise<RunningMember> {
   const args = [
@@ -130,7 +130,11 @@ async function run(file: string, args: readonly string[]): Promise<[number, stri
 describe.runIf(hasOpenssl)('an https-only cluster', () => {
   it('elects a leader, accepts writes, and adds a member through a snapshot', async () => {
     await using fixture = await createFixture();
-    const [a, b, c] = (await planMembers(['a', 'b', 'c'])) as [MemberPlan, MemberPlan, MemberPlan];
+    const [a, b, c] = (await allocateMembers(['a', 'b', 'c'])) as [
+      MemberConfig,
+      MemberConfig,
+      MemberConfig,
+    ];
     await Promise.all([startMember(fixture, a, [a, b]), startMember(fixture, b, [a, b])]);
     const etcd = createClient(fixture, [a.clientUrl, b.clientUrl]);
     for (let i = 0; i < 60; i += 1) await etcd.keys.set('/k', String(i));
@@ -150,7 +154,7 @@ describe.runIf(hasOpenssl)('an https-only cluster', () => {
 
   it('lists its members on the peer port only for clients with a certificate', async () => {
     await using fixture = await createFixture();
-    const [a] = (await planMembers(['a'])) as [MemberPlan];
+    const [a] = (await allocateMembers(['a'])) as [MemberConfig];
     const member = await startMember(fixture, a, [a]);
     const { ca, cert, key } = readPems(fixture);
     const fetchOptions = { timeoutMs: 5_000, dialMap: (host: string): string => host };
@@ -172,7 +176,7 @@ describe.runIf(hasOpenssl)('an https-only cluster', () => {
 
   it('is reachable through a proxy that authenticates with the peer certificate', async () => {
     await using fixture = await createFixture();
-    const [a] = (await planMembers(['a'])) as [MemberPlan];
+    const [a] = (await allocateMembers(['a'])) as [MemberConfig];
     await startMember(fixture, a, [a]);
     await waitForClientUrls(createClient(fixture, [a.clientUrl]));
     const args = [
@@ -207,7 +211,7 @@ describe.runIf(hasOpenssl)('an https-only cluster', () => {
 
   it('serves curl with a certificate, and rejects it without one', async () => {
     await using fixture = await createFixture();
-    const [a] = (await planMembers(['a'])) as [MemberPlan];
+    const [a] = (await allocateMembers(['a'])) as [MemberConfig];
     await startMember(fixture, a, [a]);
     await waitForClientUrls(createClient(fixture, [a.clientUrl]));
     const curlArgs = [
@@ -234,7 +238,7 @@ describe.runIf(hasOpenssl)('an https-only cluster', () => {
 
   it.runIf(hasEtcdctl)('works with the real etcdctl', async () => {
     await using fixture = await createFixture();
-    const [a] = (await planMembers(['a'])) as [MemberPlan];
+    const [a] = (await allocateMembers(['a'])) as [MemberConfig];
     await startMember(fixture, a, [a]);
     await waitForClientUrls(createClient(fixture, [a.clientUrl]));
     const tlsArgs = [

@@ -140,8 +140,8 @@ describe.runIf(hasOpenssl)('peer certificate checks', () => {
       const tlsLog = new RecordingLog();
       const a = await startPeer('a', { tls: createTlsFiles(ca!.issue('a'), { log: tlsLog }) });
       const dialerTls = createTlsFiles(issue());
-      const dialling = { secureContext: () => dialerTls.dialContext() };
-      const b = await startPeer('b', { dialOptions: dialling });
+      const dialOptions = { secureContext: () => dialerTls.dialContext() };
+      const b = await startPeer('b', { dialOptions });
       // Give member a an unreachable URL for b, so that only b can open the connection.
       a.transport.setPeers([{ id: 'b', peerUrls: ['https://127.0.0.1:1'] }]);
 

@@ -33,7 +33,7 @@ export function readCommandLine(
   return readCommand(command, rest, result.options);
 }
 
-function readCommand(name: string, rest: readonly string[], values: Options): ParsedCommandLine {
+function readCommand(name: string, rest: readonly string[], options: Options): ParsedCommandLine {
   const command = commands.get(name);
   if (command === undefined) {
     const message = `locksmithctl: unknown subcommand: ${JSON.stringify(name)}`;
@@ -56,7 +56,7 @@ function readCommand(name: string, rest: readonly string[], values: Options): Pa
       formatCommandHelp(name, command),
     );
   }
-  if (name !== 'help') return { kind: 'run', command: name, args, options: values };
+  if (name !== 'help') return { kind: 'run', command: name, args, options };
   const [topic] = args;
   if (topic === undefined) return exitWithOutput(formatGlobalHelp());
   const topicCommand = commands.get(topic);

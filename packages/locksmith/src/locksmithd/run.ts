@@ -111,7 +111,7 @@ function logWindow(window: RebootWindow | undefined, { clock, logger }: Io): voi
     logger.info('No configured reboot window');
     return;
   }
-  const { begin, end } = currentOrNextPeriod(window, clock);
-  const [from, to] = [begin, end].map((time) => new Date(time).toString());
+  const { begin: start, end } = currentOrNextPeriod(window, clock);
+  const [from, to] = [start, end].map((time) => new Date(time).toString());
   logger.info(`Next window begins at ${from} and ends at ${to}`);
 }

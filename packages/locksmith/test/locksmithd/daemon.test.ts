@@ -36,7 +36,7 @@ describe('locksmithd main loop', () => {
     const { messages } = startDaemon(cluster().client);
 
     await waitFor(() => expect(messages()).toEqual([unlockedMessage]));
-    expect(await cluster().value(lockKey)).toBe('{"semaphore":1,"max":1,"holders":[]}');
+    expect(await cluster().readValue(lockKey)).toBe('{"semaphore":1,"max":1,"holders":[]}');
   });
 
   it('waits for another program that holds the lock for this machine to release it', async () => {
@@ -47,7 +47,7 @@ describe('locksmithd main loop', () => {
     const daemon = startDaemon(cluster().client);
     const heldMessage = 'corral upgrade holds the lock for this machine';
     await waitFor(() => expect(daemon.messages()).toEqual([heldMessage]));
-    daemon.updates.needReboot();
+    daemon.updates.requireReboot();
     const waitingMessage = 'Failed to acquire lock: corral upgrade holds it for this machine';
     await waitFor(() =>
       expect(daemon.messages()).toEqual([heldMessage, `${waitingMessage}. Retrying in 10s.`]),
@@ -62,13 +62,13 @@ describe('locksmithd main loop', () => {
 
   it('does not reboot until an update requires it', async () => {
     const daemon = startDaemon(cluster().client);
-    daemon.updates.change('UPDATE_STATUS_DOWNLOADING');
-    daemon.updates.change('UPDATE_STATUS_FINALIZING');
-    daemon.updates.change('UPDATE_STATUS_IDLE');
+    daemon.updates.setOperation('UPDATE_STATUS_DOWNLOADING');
+    daemon.updates.setOperation('UPDATE_STATUS_FINALIZING');
+    daemon.updates.setOperation('UPDATE_STATUS_IDLE');
     await daemon.clock.advance(3_600_000);
     expect([daemon.reboots(), await listHolders()]).toEqual([0, []]);
 
-    daemon.updates.needReboot();
+    daemon.updates.requireReboot();
     await waitForReboot(daemon);
 
     expect(daemon.states).toEqual(['running', 'reboot-planned', 'rebooting']);
@@ -81,7 +81,7 @@ describe('locksmithd main loop', () => {
     await lock.lock('m1', 'a reboot');
     const daemon = startDaemon(cluster().client, { isLocking: false });
 
-    daemon.updates.needReboot();
+    daemon.updates.requireReboot();
     await waitForReboot(daemon);
 
     expect(await listHolders()).toEqual(['m1']);
@@ -90,7 +90,7 @@ describe('locksmithd main loop', () => {
   it('reboots as soon as another machine releases the lock', async () => {
     await lock.lock('m1', 'a reboot');
     const daemon = startDaemon(cluster().client);
-    daemon.updates.needReboot();
+    daemon.updates.requireReboot();
     await waitFor(() => expect(daemon.messages()).toEqual([lockFullMessage]));
     const getSpy = vi.spyOn(cluster().client.keys, 'get');
     onTestFinished(() => getSpy.mockRestore());
@@ -118,7 +118,7 @@ describe('locksmithd main loop', () => {
       });
     const ids = ['m1', 'm2', 'm3', 'm4'];
     const daemons = ids.map(start);
-    for (const { updates } of daemons) updates.needReboot();
+    for (const { updates } of daemons) updates.requireReboot();
 
     for (let round = 0; round < ids.length; round += 1) {
       await waitFor(() => expect(rebooting).toBe(1));
@@ -136,7 +136,7 @@ describe('locksmithd main loop', () => {
 
   it('holds the lock and waits five minutes if a user is logged in', async () => {
     const daemon = startDaemon(cluster().client, { hasLogins: true });
-    daemon.updates.needReboot();
+    daemon.updates.requireReboot();
     await waitFor(() =>
       expect(daemon.messages()).toEqual(['Logins detected, delaying reboot for 5 minutes.']),
     );
@@ -150,13 +150,13 @@ describe('locksmithd main loop', () => {
 
   it('releases the lock if the update is canceled or the daemon stops before the reboot', async () => {
     const daemon = startDaemon(cluster().client, { hasLogins: true });
-    daemon.updates.needReboot();
+    daemon.updates.requireReboot();
     await waitFor(async () => expect(await listHolders()).toEqual(['self']));
 
-    daemon.updates.change('UPDATE_STATUS_IDLE');
+    daemon.updates.setOperation('UPDATE_STATUS_IDLE');
     await waitFor(async () => expect(await listHolders()).toEqual([]));
     expect(daemon.messages()).toContain('A reboot is no longer needed.');
-    daemon.updates.needReboot();
+    daemon.updates.requireReboot();
     await waitFor(async () => expect(await listHolders()).toEqual(['self']));
     await daemon.stop();
 
@@ -166,7 +166,7 @@ describe('locksmithd main loop', () => {
   it('releases the lock if the reboot fails, and retries later', async () => {
     const results = [() => Promise.reject(new Error('no systemd')), () => Promise.resolve()];
     const daemon = startDaemon(cluster().client, { reboot: () => results.shift()!() });
-    daemon.updates.needReboot();
+    daemon.updates.requireReboot();
     await waitFor(() => expect(daemon.messages()).toContain(unlockedMessage));
 
     expect(daemon.messages()[0]).toBe('Failed to reboot: no systemd. Retrying in 5m0s.');
@@ -189,7 +189,7 @@ describe('locksmithd main loop', () => {
       },
       watch: (...args) => client.watch(...args),
     });
-    daemon.updates.needReboot();
+    daemon.updates.requireReboot();
     await waitFor(() => expect(daemon.messages()).toHaveLength(1));
     expect(daemon.messages()[0]).toMatch(
       /^Unlocking old locks failed: client: etcd cluster is unavailable[^]*ECONNREFUSED[^]*Retrying in 10s\.$/,
@@ -215,7 +215,7 @@ describe('reboot windows', () => {
   it('waits for the window to open without holding the lock', async () => {
     await lock.lock('self', 'a reboot');
     const daemon = startDaemon(cluster().client, { clock: clockAtNoon(), window: ['14:00', '1h'] });
-    daemon.updates.needReboot();
+    daemon.updates.requireReboot();
     await waitFor(() =>
       expect(daemon.messages()).toEqual([unlockedMessage, 'Waiting for 2h0m0s to reboot.']),
     );
@@ -229,7 +229,7 @@ describe('reboot windows', () => {
   it('does not reboot if the window closes while waiting for the lock', async () => {
     await lock.lock('m1', 'a reboot');
     const daemon = startDaemon(cluster().client, { clock: clockAtNoon(), window: ['12:00', '1h'] });
-    daemon.updates.needReboot();
+    daemon.updates.requireReboot();
     await waitFor(() => expect(daemon.messages()).toEqual([lockFullMessage]));
 
     daemon.clock.stepWallTime(2 * hourMs);
@@ -249,7 +249,7 @@ describe('reboot windows', () => {
       window: ['11:58', '4m'],
       hasLogins: true,
     });
-    daemon.updates.needReboot();
+    daemon.updates.requireReboot();
     const loginsMessage = 'Logins detected, delaying reboot for 5 minutes.';
     await waitFor(() => expect(daemon.messages()).toEqual([loginsMessage]));
 

@@ -14,7 +14,7 @@ export type TestCluster = {
   readonly urls: readonly string[];
   readonly client: EtcdClient;
   /** Reads a key's value with a quorum read. */
-  readonly value: (key: string) => Promise<string | undefined>;
+  readonly readValue: (key: string) => Promise<string | undefined>;
 };
 
 /** The etcd directory that holds the reboot locks. */
@@ -33,9 +33,9 @@ export function useCluster(): () => TestCluster {
     members = await Promise.all(ports.map((_, i) => startClusterMember(dir, ports, i)));
     const urls = members.map(({ clientUrls }) => clientUrls[0] ?? '');
     const client = new EtcdClient({ endpoints: urls });
-    const value: TestCluster['value'] = async (key) =>
+    const readValue: TestCluster['readValue'] = async (key) =>
       (await client.keys.get(key, { quorum: true })).node.value;
-    cluster = { urls, client, value };
+    cluster = { urls, client, readValue };
   });
   beforeEach(async () => {
     await cluster.client.keys.delete(lockRoot, { recursive: true }).catch(() => undefined);

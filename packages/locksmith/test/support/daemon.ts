@@ -18,13 +18,13 @@ export class FakeUpdates implements UpdateSource {
     return this.#operation;
   }
 
-  change(operation: Operation): void {
+  setOperation(operation: Operation): void {
     this.#operation = operation;
     this.#changes.dispatchEvent(new Event('change'));
   }
 
-  needReboot(): void {
-    this.change('UPDATE_STATUS_UPDATED_NEED_REBOOT');
+  requireReboot(): void {
+    this.setOperation('UPDATE_STATUS_UPDATED_NEED_REBOOT');
   }
 
   async waitFor(predicate: (operation: Operation) => boolean, signal: AbortSignal): Promise<void> {

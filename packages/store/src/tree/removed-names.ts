@@ -31,10 +31,10 @@ export class RemovedNames {
   }
 
   /** Walks up to `nodesMax` more nodes. Returns true when the walk has finished. */
-  step(nodes: number): boolean {
+  step(nodesMax: number): boolean {
     if (this.#root === undefined) return true;
     const names: string[] = [];
-    for (let remaining = nodes; remaining > 0; remaining -= 1) {
+    for (let remaining = nodesMax; remaining > 0; remaining -= 1) {
       const next = this.#stack.at(-1)?.next();
       if (next === undefined) break;
       if (next.done === true) {

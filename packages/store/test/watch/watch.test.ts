@@ -82,7 +82,7 @@ describe('watchers during a restore', () => {
 
   it('are closed with onLost if the restored history lacks events that they need', () => {
     const { leader, follower } = createStores(3);
-    const overtaken = startWatch(follower, '/k');
+    const lagging = startWatch(follower, '/k');
     const fromFuture = startWatch(follower, '/k', { since: 9 });
     const withoutOnLost: number[] = [];
     const options = { path: '/k', recursive: false, stream: true, sinceIndex: 0 };
@@ -91,7 +91,7 @@ describe('watchers during a restore', () => {
 
     follower.restore(takeSnapshot(leader));
 
-    expect([overtaken.state.lost, overtaken.received]).toEqual([1, []]);
+    expect([lagging.state.lost, lagging.received]).toEqual([1, []]);
     expect([fromFuture.state.lost, fromFuture.received]).toEqual([0, []]);
     expect(withoutOnLost).toEqual([4, 5, 6]);
     expect(follower.stats().watchers).toBe(2);

@@ -70,7 +70,7 @@ export function parseCalendar(text: string): Calendar | undefined {
   const [, names, year, month, daySeparator, dayOfMonth, hour, minute, second] = match;
   const fromEnd = daySeparator === '~' && dayOfMonth !== '*';
   const hasTime = hour !== undefined;
-  const parts = {
+  const fields = {
     weekdays: names === undefined ? new Set(week) : parseWeekdays(names),
     years: parseList(year ?? '*', { from: 1970, to: 2199, isYear: true }),
     months: parseList(month ?? '*', { from: 1, to: 12 }),
@@ -83,16 +83,18 @@ export function parseCalendar(text: string): Calendar | undefined {
       scale: secondUs,
     }),
   };
-  if (!isComplete(parts)) return undefined;
-  return { ...parts, fromEnd, zone };
+  if (!isComplete(fields)) return undefined;
+  return { ...fields, fromEnd, zone };
 }
 
-type Parts = { readonly [Name in Exclude<keyof Calendar, 'fromEnd' | 'zone'>]: Calendar[Name] };
+type CalendarFields = {
+  readonly [Name in Exclude<keyof Calendar, 'fromEnd' | 'zone'>]: Calendar[Name];
+};
 
-function isComplete(parts: {
-  readonly [Name in keyof Parts]: Parts[Name] | undefined;
-}): parts is Parts {
-  return Object.values(parts).every((part) => part !== undefined);
+function isComplete(fields: {
+  readonly [Name in keyof CalendarFields]: CalendarFields[Name] | undefined;
+}): fields is CalendarFields {
+  return Object.values(fields).every((field) => field !== undefined);
 }
 
 /** Splits off the time zone, which is the last word of the expression. */

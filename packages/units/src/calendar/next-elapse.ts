@@ -47,9 +47,9 @@ function matchesDay({ weekdays, years, months, days, fromEnd }: Calendar, date: 
   if (!weekdays.has(date.getUTCDay())) return false;
   if (!includes(years, year) || !includes(months, month + 1)) return false;
   if (!fromEnd) return includes(days, date.getUTCDate());
-  const length = new Date(Date.UTC(year, month + 1, 0)).getUTCDate();
+  const daysInMonth = new Date(Date.UTC(year, month + 1, 0)).getUTCDate();
   return includes(
-    days.map((span) => countFromMonthStart(span, length)),
+    days.map((span) => countFromMonthStart(span, daysInMonth)),
     date.getUTCDate(),
   );
 }
@@ -58,11 +58,11 @@ function matchesDay({ weekdays, years, months, days, fromEnd }: Calendar, date: 
  * Converts a span of days counted from the end of the month to ordinary days of the month. For
  * example, 1..3 becomes 29..31 in a 31-day month.
  */
-function countFromMonthStart({ first, step, last }: Span, length: number): Span {
-  const mirroredFirst = length + 1 - first;
+function countFromMonthStart({ first, step, last }: Span, daysInMonth: number): Span {
+  const mirroredFirst = daysInMonth + 1 - first;
   return last === undefined
     ? { first: mirroredFirst, step, last }
-    : { first: length + 1 - last, step, last: mirroredFirst };
+    : { first: daysInMonth + 1 - last, step, last: mirroredFirst };
 }
 
 function includes(spans: readonly Span[], value: number): boolean {

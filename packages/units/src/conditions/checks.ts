@@ -65,10 +65,10 @@ export const checks: ReadonlyMap<string, Check> = new Map<string, Check>([
   ['PathIsEncrypted', pathCheck('encrypted', () => false)],
   ['KernelVersion', valueCheck('the kernel version', (text) => matchesVersion(release(), text))],
   ['KernelModuleLoaded', valueCheck('a loaded kernel module', isModuleLoaded)],
-  ['Memory', valueCheck('the memory', (text) => compare(totalmem(), text, parseBytes))],
+  ['Memory', valueCheck('the memory', (text) => matchesAmount(totalmem(), text, parseBytes))],
   [
     'CPUs',
-    valueCheck('the number of CPUs', (text) => compare(availableParallelism(), text, Number)),
+    valueCheck('the number of CPUs', (text) => matchesAmount(availableParallelism(), text, Number)),
   ],
   ['Environment', valueCheck('a variable of the manager', () => false)],
   ['Capability', valueCheck('a capability of the node', (name) => nodeCapabilities.has(name))],
@@ -202,7 +202,7 @@ function matchesVersion(version: string, text: string): boolean {
 }
 
 /** Whether `amount` satisfies a comparison such as "<4G". The default operator is ">=". */
-function compare(amount: number, text: string, parse: (text: string) => number): boolean {
+function matchesAmount(amount: number, text: string, parse: (text: string) => number): boolean {
   const [, operator = '>=', expected = ''] = /^(<=|>=|<|>|==?|!=)?\s*(.*)$/.exec(text) ?? [];
   return satisfiesOperator(amount - parse(expected), operator);
 }

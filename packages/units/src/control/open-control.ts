@@ -8,7 +8,7 @@ import { UnitError } from '../files/unit-file.js';
 import type { UnitErrorCode } from '../files/unit-file.js';
 import { systemctlUnitManager } from '../manager/systemctl.js';
 import type { UnitManager, UnitStatus } from '../manager/unit-manager.js';
-import { callForm, watchCall } from './wire-format.js';
+import { createCallCodec, watchCall } from './wire-format.js';
 import type { NodeControl } from './node-control.js';
 
 type Environment = Readonly<Record<string, string | undefined>>;
@@ -40,8 +40,9 @@ export function findControlSocket(environment: Environment): string | undefined 
 export function openControl(path: string): NodeControl {
   const request = async <T>(method: string, params: Call['params'] = {}): Promise<T> => {
     try {
-      return ((await sendCall(path, () => ({ method, params }), { form: callForm(method) })) ??
-        undefined) as T;
+      return ((await sendCall(path, () => ({ method, params }), {
+        form: createCallCodec(method),
+      })) ?? undefined) as T;
     } catch (error) {
       throw toUnitError(path, error);
     }
@@ -62,7 +63,7 @@ export function openControl(path: string): NodeControl {
         const controller = new AbortController();
         const onEvent = (unit: unknown): void => listener(unit as UnitStatus);
         const watch = (): Call => ({ method: watchCall, params: {} });
-        const options = { onEvent, signal: controller.signal, form: callForm(watchCall) };
+        const options = { onEvent, signal: controller.signal, form: createCallCodec(watchCall) };
         // The watch fails when the node shuts down. Ignore that, because this program is stopped too.
         sendCall(path, watch, options).catch(() => undefined);
         return () => controller.abort();

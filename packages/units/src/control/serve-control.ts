@@ -7,7 +7,7 @@ import { CallParams, errorMessage, serveCalls } from '@corral/kit';
 import type { CallContext, CallHandler, CallServer } from '@corral/kit';
 import { UnitError } from '../files/unit-file.js';
 import type { UnitStatus } from '../manager/unit-manager.js';
-import { callForm, watchCall } from './wire-format.js';
+import { createCallCodec, watchCall } from './wire-format.js';
 import type { NodeControl } from './node-control.js';
 
 type MethodHandler = (
@@ -88,5 +88,5 @@ export function serveControl(control: NodeControl, path: string): Promise<CallSe
       throw new UnitError('E_UNIT_MANAGER', errorMessage(error), { cause: error });
     }
   };
-  return serveCalls(path, handler, { form: callForm() });
+  return serveCalls(path, handler, { form: createCallCodec() });
 }

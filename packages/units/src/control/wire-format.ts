@@ -24,7 +24,7 @@ type WireResponse = {
  * Creates the codec for the control socket. A client passes the `method` that it calls, which
  * determines how responses are decoded.
  */
-export function callForm(method?: string): CallCodec {
+export function createCallCodec(method?: string): CallCodec {
   return {
     writeCall({ method: call, params }): WireRequest {
       if (Array.isArray(params['units'])) return { call, words: params['units'] };

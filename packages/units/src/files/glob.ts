@@ -4,21 +4,21 @@ import { pathExists, resolveInRoot } from './root-paths.js';
 
 /** Whether any path under `root` matches `pattern`. */
 export function globMatchesInRoot(root: string, pattern: string): boolean {
-  const parts = pattern.split('/').filter((part) => part !== '');
-  const search = (dir: string, [part, ...rest]: readonly string[]): boolean => {
-    if (part === undefined) return pathExists(resolveInRoot(root, dir, { followLast: false }));
-    return matchingNames(root, dir, part).some((name) => search(`${dir}/${name}`, rest));
+  const segments = pattern.split('/').filter((segment) => segment !== '');
+  const search = (dir: string, [segment, ...rest]: readonly string[]): boolean => {
+    if (segment === undefined) return pathExists(resolveInRoot(root, dir, { followLast: false }));
+    return matchingNames(root, dir, segment).some((name) => search(`${dir}/${name}`, rest));
   };
-  return search('', parts);
+  return search('', segments);
 }
 
-function matchingNames(root: string, dir: string, part: string): readonly string[] {
-  if (!/[*?[\\]/.test(part)) return [part];
-  const regExp = globToRegExp(part);
+function matchingNames(root: string, dir: string, segment: string): readonly string[] {
+  if (!/[*?[\\]/.test(segment)) return [segment];
+  const regExp = globToRegExp(segment);
   try {
     const names = readdirSync(resolveInRoot(root, dir));
     return names.filter(
-      (name) => regExp.test(name) && name.startsWith('.') === part.startsWith('.'),
+      (name) => regExp.test(name) && name.startsWith('.') === segment.startsWith('.'),
     );
   } catch {
     return [];
@@ -26,12 +26,12 @@ function matchingNames(root: string, dir: string, part: string): readonly string
 }
 
 /** Converts a glob pattern to a regular expression that matches entire names. */
-export function globToRegExp(part: string): RegExp {
-  return new RegExp(`^${globToRegExpSource(part)}$`, 'su');
+export function globToRegExp(pattern: string): RegExp {
+  return new RegExp(`^${globToRegExpSource(pattern)}$`, 'su');
 }
 
-function globToRegExpSource(part: string): string {
-  return part.replace(
+function globToRegExpSource(pattern: string): string {
+  return pattern.replace(
     /\\(.)|\[([!^]?)(\]?[^\]]*)\]|[\s\S]/gu,
     (match, escaped?: string, negation?: string, set?: string) => {
       if (set !== undefined)

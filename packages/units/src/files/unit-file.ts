@@ -146,7 +146,7 @@ export function parseBoolean(text: string | undefined): boolean | undefined {
   return undefined;
 }
 
-const unitsMs: readonly (readonly [RegExp, number])[] = [
+const timeUnitsMs: readonly (readonly [RegExp, number])[] = [
   // Accept both the micro sign found on keyboards and the Greek letter mu.
   [/^(us|usec|\u00b5s|\u03bcs)$/, 0.001],
   [/^(ms|msec)$/, 1],
@@ -163,14 +163,15 @@ const unitsMs: readonly (readonly [RegExp, number])[] = [
  * Parses a time span such as "1min 30s" into milliseconds. Returns undefined if it is invalid.
  * (systemd.time(7))
  */
-export function parseTimeSpan(text: string, unitMs = 1_000): number | undefined {
+export function parseTimeSpan(text: string, defaultUnitMs = 1_000): number | undefined {
   const trimmed = text.trim();
   if (trimmed === 'infinity') return Infinity;
   const termPattern = /\+?(\d+(?:\.\d+)?|\.\d+)(?![\d.+])\s*([^\s\d.+]*)\s*/y;
   let total = 0;
   do {
     const [, number, unit = ''] = termPattern.exec(trimmed) ?? [];
-    const factor = unit === '' ? unitMs : unitsMs.find(([names]) => names.test(unit))?.[1];
+    const factor =
+      unit === '' ? defaultUnitMs : timeUnitsMs.find(([names]) => names.test(unit))?.[1];
     if (number === undefined || factor === undefined) return undefined;
     total += Number(number) * factor;
   } while (termPattern.lastIndex < trimmed.length);

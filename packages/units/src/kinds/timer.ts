@@ -17,20 +17,20 @@ import { readList, triggeredUnitName } from './kind-options.js';
 import type { KindOptions } from './kind-options.js';
 import type { PassiveUnitFile, Watcher, WatcherContext } from './passive-unit.js';
 
-type Elapse =
+type Schedule =
   | { readonly base: 'calendar'; readonly calendar: Calendar }
   | { readonly base: 'active' | 'boot' | 'unit-active' | 'unit-inactive'; readonly ms: number };
 
-type Timer = {
-  readonly elapses: readonly Elapse[];
-  readonly randomMs: number;
+type TimerSettings = {
+  readonly schedules: readonly Schedule[];
+  readonly randomDelayMaxMs: number;
   /** Whether the random delay is the same every time. */
   readonly isDelayFixed: boolean;
   readonly isPersistent: boolean;
   readonly remainsAfterElapse: boolean;
 };
 
-const baseByOption: Readonly<Record<string, Elapse['base']>> = {
+const baseByOption: Readonly<Record<string, Schedule['base']>> = {
   OnCalendar: 'calendar',
   OnActiveSec: 'active',
   OnBootSec: 'boot',
@@ -42,23 +42,23 @@ const baseByOption: Readonly<Record<string, Elapse['base']>> = {
 
 export function readTimerUnit(options: KindOptions): PassiveUnitFile {
   const { unit, values, onIgnored } = options;
-  const elapses = readList(options, 'Timer', baseByOption, (assignment) => {
-    const elapse = readElapse(assignment);
+  const schedules = readList(options, 'Timer', baseByOption, (assignment) => {
+    const schedule = readSchedule(assignment);
     const example = assignment.key === 'OnCalendar' ? 'daily or Mon..Fri 8:00' : '5 or 1min 30s';
-    if (elapse === undefined) {
+    if (schedule === undefined) {
       const message = `${assignment.key}=${assignment.value} is ignored: expected a time such as ${example}`;
       onIgnored(`${assignment.file}:${assignment.line}: ${message}`);
     }
-    return elapse;
+    return schedule;
   });
-  if (elapses.length === 0) {
+  if (schedules.length === 0) {
     const message = `${unit.name} never elapses: it needs OnCalendar=, OnActiveSec= or another time`;
     throw new UnitError('E_UNIT_FILE', message);
   }
-  const timer: Timer = {
-    elapses,
+  const timer: TimerSettings = {
+    schedules,
     // AccuracySec= is ignored. The timer fires exactly on time, which satisfies any accuracy.
-    randomMs: values.timeSpan([['Timer', 'RandomizedDelaySec']], 0),
+    randomDelayMaxMs: values.timeSpan([['Timer', 'RandomizedDelaySec']], 0),
     isDelayFixed: values.boolean('FixedRandomDelay', false, 'Timer'),
     isPersistent: values.boolean('Persistent', false, 'Timer'),
     remainsAfterElapse: values.boolean('RemainAfterElapse', true, 'Timer'),
@@ -69,7 +69,7 @@ export function readTimerUnit(options: KindOptions): PassiveUnitFile {
   };
 }
 
-function readElapse({ key, value }: Assignment): Elapse | undefined {
+function readSchedule({ key, value }: Assignment): Schedule | undefined {
   const base = baseByOption[key];
   if (base === undefined) return undefined;
   if (base === 'calendar') {
@@ -84,7 +84,7 @@ function readElapse({ key, value }: Assignment): Elapse | undefined {
  * A point in time on both clocks. `monotonic` is -Infinity for a time before this boot. `wall` is
  * in milliseconds since the Unix epoch.
  */
-type Timestamp = { readonly now: number; readonly wall: number };
+type Timestamp = { readonly monotonic: number; readonly wall: number };
 
 /**
  * How often a calendar timer rechecks the wall clock, which can be set and keeps running while the
@@ -95,26 +95,29 @@ const wallClockCheckMs = 60_000;
 const intervalMinMs = 100;
 
 class TimerWatcher implements Watcher {
-  readonly #timer: Timer;
+  readonly #timer: TimerSettings;
   readonly #context: WatcherContext;
   #startedAt: Timestamp;
   #lastElapse: Timestamp | undefined;
   /** The one-shot schedules (OnActiveSec=, OnBootSec=) that have already fired. */
-  readonly #expired = new Set<Elapse>();
+  readonly #expired = new Set<Schedule>();
   /** The next due time on each clock. The timer fires at whichever comes first. */
-  #nextElapse: { readonly now: number; readonly wall: number } = { now: Infinity, wall: Infinity };
+  #nextElapse: { readonly monotonic: number; readonly wall: number } = {
+    monotonic: Infinity,
+    wall: Infinity,
+  };
   #alarm: ClockTimer | undefined;
   #unsubscribe: () => void = () => undefined;
 
-  constructor(timer: Timer, context: WatcherContext) {
+  constructor(timer: TimerSettings, context: WatcherContext) {
     this.#timer = timer;
     this.#context = context;
     this.#startedAt = this.#timestamp();
   }
 
   get times(): Omit<Trigger, 'unit'> {
-    const { now, wall } = this.#timestamp();
-    const next = Math.min(this.#nextElapse.wall, wall + this.#nextElapse.now - now);
+    const { monotonic, wall } = this.#timestamp();
+    const next = Math.min(this.#nextElapse.wall, wall + this.#nextElapse.monotonic - monotonic);
     return { next: Number.isFinite(next) ? next : undefined, last: this.#lastElapse?.wall };
   }
 
@@ -141,7 +144,7 @@ class TimerWatcher implements Watcher {
 
   #timestamp(): Timestamp {
     const { clock } = this.#context;
-    return { now: clock.now(), wall: clock.wallTime() };
+    return { monotonic: clock.now(), wall: clock.wallTime() };
   }
 
   /** Called when the triggered unit starts or stops, possibly independently of this timer. */
@@ -153,21 +156,21 @@ class TimerWatcher implements Watcher {
 
   #schedule(): void {
     const { state, triggered } = this.#context;
-    const { elapses, remainsAfterElapse } = this.#timer;
+    const { schedules, remainsAfterElapse } = this.#timer;
     const now = this.#timestamp();
-    const times = elapses.map((elapse) => this.#nextTime(elapse, now));
+    const times = schedules.map((schedule) => this.#nextTime(schedule, now));
     const delay = this.#randomDelayMs();
     this.#nextElapse = {
-      now: Math.min(...times.map((time) => time.now ?? Infinity)) + delay,
+      monotonic: Math.min(...times.map((time) => time.monotonic ?? Infinity)) + delay,
       wall: Math.min(...times.map((time) => time.wall ?? Infinity)) + delay,
     };
     this.#alarm?.cancel();
-    if (this.#nextElapse.now !== Infinity || this.#nextElapse.wall !== Infinity) {
+    if (this.#nextElapse.monotonic !== Infinity || this.#nextElapse.wall !== Infinity) {
       state.set('active', 'waiting', { reason: undefined });
       this.#arm();
       return;
     }
-    const isRelativeToUnit = elapses.some(({ base }) => base.startsWith('unit-'));
+    const isRelativeToUnit = schedules.some(({ base }) => base.startsWith('unit-'));
     if (isRelativeToUnit || remainsAfterElapse) {
       const reason = isRelativeToUnit
         ? `relative to the first start of ${triggered.name}`
@@ -180,57 +183,61 @@ class TimerWatcher implements Watcher {
   }
 
   /** Returns when `schedule` is next due, or an empty object if it has no due time. */
-  #nextTime(elapse: Elapse, { now }: Timestamp): Partial<Timestamp> {
+  #nextTime(schedule: Schedule, { monotonic }: Timestamp): Partial<Timestamp> {
     const { triggered, bootedAt, root } = this.#context;
-    if (this.#expired.has(elapse)) return {};
-    if (elapse.base === 'calendar') {
+    if (this.#expired.has(schedule)) return {};
+    if (schedule.base === 'calendar') {
       const afterMs = (this.#lastElapse ?? this.#startedAt).wall;
-      const wall = nextElapse(elapse.calendar, afterMs, localZone(root));
+      const wall = nextElapse(schedule.calendar, afterMs, localZone(root));
       return wall === undefined ? {} : { wall };
     }
     const { startedAt, stoppedAt } = triggered.activity;
-    const { base, ms } = elapse;
+    const { base, ms } = schedule;
     if (base === 'active' || base === 'boot') {
-      const dueAt = (base === 'boot' ? bootedAt : this.#startedAt.now) + ms;
-      if ((this.#lastElapse?.now ?? -Infinity) === -Infinity || dueAt > now) return { now: dueAt };
-      this.#expired.add(elapse);
+      const dueAt = (base === 'boot' ? bootedAt : this.#startedAt.monotonic) + ms;
+      if ((this.#lastElapse?.monotonic ?? -Infinity) === -Infinity || dueAt > monotonic)
+        return { monotonic: dueAt };
+      this.#expired.add(schedule);
       return {};
     }
     const from = Math.max(
       (base === 'unit-active' ? startedAt : stoppedAt) ?? -Infinity,
-      this.#lastElapse?.now ?? -Infinity,
+      this.#lastElapse?.monotonic ?? -Infinity,
     );
-    return from === -Infinity ? {} : { now: from + Math.max(ms, intervalMinMs) };
+    return from === -Infinity ? {} : { monotonic: from + Math.max(ms, intervalMinMs) };
   }
 
   #randomDelayMs(): number {
-    const { isDelayFixed, randomMs } = this.#timer;
+    const { isDelayFixed, randomDelayMaxMs } = this.#timer;
     const { name, machineId } = this.#context;
-    if (randomMs === 0) return 0;
-    if (!isDelayFixed) return randomPrng().next() * randomMs;
+    if (randomDelayMaxMs === 0) return 0;
+    if (!isDelayFixed) return randomPrng().next() * randomDelayMaxMs;
     const hash = createHash('sha256').update(`${machineId} ${name}`).digest();
-    return (hash.readUInt32LE() / 2 ** 32) * randomMs;
+    return (hash.readUInt32LE() / 2 ** 32) * randomDelayMaxMs;
   }
 
   #arm(): void {
     const { clock } = this.#context;
-    const { now, wall } = this.#timestamp();
-    const remainingMs = Math.min(this.#nextElapse.now - now, this.#nextElapse.wall - wall);
+    const { monotonic, wall } = this.#timestamp();
+    const remainingMs = Math.min(
+      this.#nextElapse.monotonic - monotonic,
+      this.#nextElapse.wall - wall,
+    );
     const isCalendar = this.#nextElapse.wall !== Infinity;
     const delayMs = Math.max(0, isCalendar ? Math.min(remainingMs, wallClockCheckMs) : remainingMs);
     this.#alarm = clock.setTimer(delayMs, () => this.#checkDue());
   }
 
   #checkDue(): void {
-    const { now, wall } = this.#timestamp();
-    if (now >= this.#nextElapse.now || wall >= this.#nextElapse.wall) this.#elapse();
+    const { monotonic, wall } = this.#timestamp();
+    if (monotonic >= this.#nextElapse.monotonic || wall >= this.#nextElapse.wall) this.#elapse();
     else this.#arm();
   }
 
   #elapse(): void {
     const { state, triggered } = this.#context;
     this.#lastElapse = this.#timestamp();
-    this.#nextElapse = { now: Infinity, wall: Infinity };
+    this.#nextElapse = { monotonic: Infinity, wall: Infinity };
     try {
       if (this.#timer.isPersistent) this.#writeStamp(this.#lastElapse.wall);
     } catch {
@@ -238,10 +245,10 @@ class TimerWatcher implements Watcher {
       // after the next boot.
     }
     state.set('active', 'running', { reason: undefined });
-    const onEnd = (): void => {
+    const onStartSettled = (): void => {
       if (state.sub === 'running') this.#onTriggeredChange();
     };
-    triggered.start().then(onEnd, onEnd);
+    triggered.start().then(onStartSettled, onStartSettled);
   }
 
   get #stampPath(): string {
@@ -257,7 +264,7 @@ class TimerWatcher implements Watcher {
     const { wall } = this.#startedAt;
     if (!pathExists(this.#stampPath)) this.#writeStamp(wall);
     const last = Math.min(statSync(this.#stampPath).mtimeMs, wall);
-    return { now: -Infinity, wall: last };
+    return { monotonic: -Infinity, wall: last };
   }
 
   #writeStamp(wall: number): void {

@@ -52,12 +52,12 @@ export function systemctlUnitManager(
 
     async unload(unit) {
       const path = unitFilePath(unit);
-      throwUnlessAbsent(await systemctl('stop', '--', unit));
-      throwUnlessAbsent(
+      throwIfFailedUnlessMissing(await systemctl('stop', '--', unit));
+      throwIfFailedUnlessMissing(
         await systemctl('--no-reload', '--quiet', '--runtime', 'disable', '--', unit),
       );
       throwIfFailed(await run('rm', ['-f', '--', path]));
-      throwUnlessAbsent(await systemctl('reset-failed', '--', unit));
+      throwIfFailedUnlessMissing(await systemctl('reset-failed', '--', unit));
     },
 
     async start(unit) {
@@ -67,7 +67,7 @@ export function systemctlUnitManager(
 
     async stop(unit) {
       checkUnitName(unit);
-      throwUnlessAbsent(await systemctl('--no-block', 'stop', '--', unit));
+      throwIfFailedUnlessMissing(await systemctl('--no-block', 'stop', '--', unit));
     },
 
     async states(names) {
@@ -104,13 +104,13 @@ function unitFilePath(unit: string): string {
 
 function throwIfFailed(
   { code, output }: ProgramResult,
-  error: UnitErrorCode = 'E_UNIT_MANAGER',
+  errorCode: UnitErrorCode = 'E_UNIT_MANAGER',
 ): void {
-  if (code !== 0) throw new UnitError(error, lastLine(output));
+  if (code !== 0) throw new UnitError(errorCode, lastLine(output));
 }
 
 /** Throws if the command failed, unless the reason is that systemd does not have the unit. */
-function throwUnlessAbsent(result: ProgramResult): void {
+function throwIfFailedUnlessMissing(result: ProgramResult): void {
   if (!/not loaded|does not exist/.test(result.output)) throwIfFailed(result);
 }
 
@@ -167,10 +167,10 @@ async function findChangedUnits(
   );
   // systemd drops stopped units from the list. Query those by name, because they may still have a
   // unit file.
-  const forgotten = [...lastStates.keys()].filter(
+  const unlisted = [...lastStates.keys()].filter(
     (name) => !currentStates.has(name) && lastStates.get(name) !== notFoundState,
   );
-  const statuses = await units.states([...changed, ...forgotten]);
+  const statuses = await units.states([...changed, ...unlisted]);
   return statuses.filter((unit) => formatStates(unit) !== lastStates.get(unit.name));
 }
 

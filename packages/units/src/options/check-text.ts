@@ -269,17 +269,22 @@ function checkTimerValues(assignments: readonly Assignment[]): readonly UnitProb
  * include all drop-ins.
  */
 function checkExecStart(unit: Unit, text: string): readonly UnitProblem[] {
-  const starts = unit.list('Service', 'ExecStart');
+  const startCommands = unit.list('Service', 'ExecStart');
   const type = unit.get('Service', 'Type');
-  const second = starts[1];
+  const second = startCommands[1];
   if (second !== undefined && type !== 'oneshot') {
     const message = 'systemd allows a second ExecStart= only with Type=oneshot';
     const hint = 'use ExecStartPre= for the earlier commands, or set Type=oneshot';
     return [{ kind: 'command', line: second.line, part: second.key, message, hint }];
   }
   const hasSuccessAction = unit.get('Unit', 'SuccessAction') !== undefined;
-  const stops = unit.list('Service', 'ExecStop');
-  if (starts.length > 0 || hasSuccessAction || (type === 'oneshot' && stops.length > 0)) return [];
+  const stopCommands = unit.list('Service', 'ExecStop');
+  if (
+    startCommands.length > 0 ||
+    hasSuccessAction ||
+    (type === 'oneshot' && stopCommands.length > 0)
+  )
+    return [];
   const header = text.split(/\r?\n/).findIndex((line) => line.trim() === '[Service]');
   const message = 'this service has no ExecStart=, so systemd rejects it';
   return [{ kind: 'command', line: Math.max(0, header) + 1, part: '', message }];

@@ -6,7 +6,7 @@ import { errorMessage } from '@corral/kit';
 import { pathExists, resolveInRoot } from '../files/root-paths.js';
 import type { Unit } from '../files/unit-file.js';
 import type { Account } from '../processes/accounts.js';
-import { CannotRun } from '../processes/cannot-run.js';
+import { ExecError } from '../processes/cannot-run.js';
 import type { OptionValues } from './option-values.js';
 
 export type ServiceDirectory = {
@@ -66,7 +66,7 @@ export function createDirectories(
       chmodSync(hostPath, mode);
       if (account !== undefined && isOwnedByUser) tryChown(hostPath, account);
     } catch (cause) {
-      throw new CannotRun(variable, `${path} cannot be created: ${errorMessage(cause)}`, { cause });
+      throw new ExecError(variable, `${path} cannot be created: ${errorMessage(cause)}`, { cause });
     }
   }
 }

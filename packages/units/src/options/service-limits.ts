@@ -6,26 +6,26 @@ import { parseTimeSpan } from '../files/unit-file.js';
 import type { OptionValues } from './option-values.js';
 
 type Kind = 'count' | 'bytes' | 'seconds' | 'microseconds';
-type Limit = { readonly kind: Kind; /** The label in /proc/self/limits. */ readonly title: string };
+type Limit = { readonly kind: Kind; /** The label in /proc/self/limits. */ readonly label: string };
 
 /** Keyed by the option name without its Limit prefix. prlimit(1) uses the same names. */
 const limits: Readonly<Record<string, Limit>> = {
-  AS: { kind: 'bytes', title: 'Max address space' },
-  CORE: { kind: 'bytes', title: 'Max core file size' },
-  CPU: { kind: 'seconds', title: 'Max cpu time' },
-  DATA: { kind: 'bytes', title: 'Max data size' },
-  FSIZE: { kind: 'bytes', title: 'Max file size' },
-  LOCKS: { kind: 'count', title: 'Max file locks' },
-  MEMLOCK: { kind: 'bytes', title: 'Max locked memory' },
-  MSGQUEUE: { kind: 'bytes', title: 'Max msgqueue size' },
-  NICE: { kind: 'count', title: 'Max nice priority' },
-  NOFILE: { kind: 'count', title: 'Max open files' },
-  NPROC: { kind: 'count', title: 'Max processes' },
-  RSS: { kind: 'bytes', title: 'Max resident set' },
-  RTPRIO: { kind: 'count', title: 'Max realtime priority' },
-  RTTIME: { kind: 'microseconds', title: 'Max realtime timeout' },
-  SIGPENDING: { kind: 'count', title: 'Max pending signals' },
-  STACK: { kind: 'bytes', title: 'Max stack size' },
+  AS: { kind: 'bytes', label: 'Max address space' },
+  CORE: { kind: 'bytes', label: 'Max core file size' },
+  CPU: { kind: 'seconds', label: 'Max cpu time' },
+  DATA: { kind: 'bytes', label: 'Max data size' },
+  FSIZE: { kind: 'bytes', label: 'Max file size' },
+  LOCKS: { kind: 'count', label: 'Max file locks' },
+  MEMLOCK: { kind: 'bytes', label: 'Max locked memory' },
+  MSGQUEUE: { kind: 'bytes', label: 'Max msgqueue size' },
+  NICE: { kind: 'count', label: 'Max nice priority' },
+  NOFILE: { kind: 'count', label: 'Max open files' },
+  NPROC: { kind: 'count', label: 'Max processes' },
+  RSS: { kind: 'bytes', label: 'Max resident set' },
+  RTPRIO: { kind: 'count', label: 'Max realtime priority' },
+  RTTIME: { kind: 'microseconds', label: 'Max realtime timeout' },
+  SIGPENDING: { kind: 'count', label: 'Max pending signals' },
+  STACK: { kind: 'bytes', label: 'Max stack size' },
 };
 export const limitOptions = Object.keys(limits).map((name) => `Limit${name}`);
 
@@ -72,7 +72,7 @@ function readLimit(key: string, limit: Limit, values: OptionValues): string | un
   const amounts = values.parseWith(key, parse, expected);
   if (amounts === undefined) return undefined;
   const [soft = 0, hard = soft] = amounts;
-  const max = hardLimit(limit.title);
+  const max = hardLimit(limit.label);
   if (hard > max || soft > max) {
     values.warn(key, `is lowered to ${max}: that is the limit of the user who runs the node`);
   }
@@ -95,12 +95,12 @@ function parseAmount(text: string, kind: Kind): number | undefined {
   return Math.floor(Number(number) * 1024 ** 'BKMGTPE'.indexOf(unit));
 }
 
-function hardLimit(title: string): number {
+function hardLimit(label: string): number {
   try {
     const line = readFileSync('/proc/self/limits', 'utf8')
       .split('\n')
-      .find((entry) => entry.startsWith(title));
-    const hard = line?.slice(title.length).trim().split(/\s+/)[1];
+      .find((entry) => entry.startsWith(label));
+    const hard = line?.slice(label.length).trim().split(/\s+/)[1];
     return hard === undefined || hard === 'unlimited' ? Infinity : Number(hard);
   } catch {
     return Infinity;

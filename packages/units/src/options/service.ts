@@ -244,6 +244,6 @@ function readNotifyOptions(
 export function allExecLines(service: Service): readonly ExecLine[] {
   const { execCondition, execStartPre, execStart, execStartPost } = service;
   const { execReload, execStop, execStopPost } = service;
-  const starting = [execCondition, execStartPre, execStart, execStartPost];
-  return [...starting, execReload, execStop, execStopPost].flat();
+  const startCommands = [execCondition, execStartPre, execStart, execStartPost];
+  return [...startCommands, execReload, execStop, execStopPost].flat();
 }

@@ -2,7 +2,7 @@
 // systemd.exec(5))
 import { readNodeFile } from '../files/size-limit.js';
 import { pathExists, resolveInRoot } from '../files/root-paths.js';
-import { CannotRun } from './cannot-run.js';
+import { ExecError } from './cannot-run.js';
 
 export type Account = {
   readonly name: string;
@@ -70,11 +70,11 @@ function isNumber(text: string): boolean {
   return /^\d{1,10}$/.test(text);
 }
 
-function unknownAccountError(option: 'User' | 'Group', name: string): CannotRun {
+function unknownAccountError(option: 'User' | 'Group', name: string): ExecError {
   const [statusName, code] =
     option === 'User' ? (['USER', 217] as const) : (['GROUP', 216] as const);
   const remedy = 'Add it to the cloud-config, under users';
-  return new CannotRun(
+  return new ExecError(
     statusName,
     `${option}=${name} does not exist on this node (${code}/${statusName}). ${remedy}`,
   );

@@ -17,7 +17,7 @@ const exitCodes = {
   CONFIGURATION_DIRECTORY: 241,
 } as const;
 
-export class CannotRun extends UnitError {
+export class ExecError extends UnitError {
   readonly exitCode: number;
 
   constructor(

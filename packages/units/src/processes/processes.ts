@@ -5,7 +5,7 @@ import { closeSync, constants, openSync } from 'node:fs';
 import type { Duplex } from 'node:stream';
 import { errorMessage } from '@corral/kit';
 import type { Account } from './accounts.js';
-import { CannotRun } from './cannot-run.js';
+import { ExecError } from './cannot-run.js';
 import { openNotifySocket } from './notify-socket.js';
 import type { NotifySocket } from './notify-socket.js';
 import { listPids, findInvocationProcesses, readParentAndGroup } from './process-table.js';
@@ -146,7 +146,7 @@ export function startProcess(
         return open(path, flags);
       } catch (cause) {
         const message = `${optionByStream[stream]}= cannot be opened: ${errorMessage(cause)}`;
-        throw new CannotRun(stream, message, { cause });
+        throw new ExecError(stream, message, { cause });
       }
     };
     const openLog = (): number => open(logFile, 'a');

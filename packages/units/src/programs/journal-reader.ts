@@ -90,7 +90,7 @@ export async function readLastEntries(
 }
 
 type Cursor = {
-  readonly rest: AsyncGenerator<readonly JournalEntry[], void, undefined>;
+  readonly batches: AsyncGenerator<readonly JournalEntry[], void, undefined>;
   entries: readonly JournalEntry[];
   index: number;
 };
@@ -99,9 +99,9 @@ type Cursor = {
 export async function* mergeByTime(
   logs: readonly AsyncGenerator<readonly JournalEntry[], void, undefined>[],
 ): AsyncGenerator<readonly JournalEntry[], void, undefined> {
-  const readBatch = async (rest: Cursor['rest']): Promise<readonly Cursor[]> => {
-    const { value } = await rest.next();
-    return value === undefined ? [] : [{ rest, entries: value, index: 0 }];
+  const readBatch = async (batches: Cursor['batches']): Promise<readonly Cursor[]> => {
+    const { value } = await batches.next();
+    return value === undefined ? [] : [{ batches, entries: value, index: 0 }];
   };
   let cursors = (await Promise.all(logs.map(readBatch))).flat();
   while (cursors.length > 0) {
@@ -113,7 +113,7 @@ export async function* mergeByTime(
       if (first.index < first.entries.length) first = earliest(cursors);
     }
     yield merged;
-    const refilled = await readBatch(first.rest);
+    const refilled = await readBatch(first.batches);
     cursors = cursors.flatMap((cursor) => (cursor === first ? refilled : [cursor]));
   }
 }

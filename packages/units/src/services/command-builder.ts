@@ -19,7 +19,7 @@ import type { ServiceDirectory } from '../options/service-directories.js';
 import { stdioFiles } from '../options/service-stdio.js';
 import { accountEnvironment, findAccount } from '../processes/accounts.js';
 import type { Account } from '../processes/accounts.js';
-import { CannotRun } from '../processes/cannot-run.js';
+import { ExecError } from '../processes/cannot-run.js';
 import type { ProcessRequest } from '../processes/processes.js';
 
 /** Translates the paths, arguments and environment in a unit file to their equivalents on the host. */
@@ -175,7 +175,7 @@ export class CommandBuilder {
     const executable = mapping.resolveExecutable(path);
     if (executable === undefined) {
       const message = `${path} does not exist on the node or on the host`;
-      throw new CannotRun('EXEC', `${message}. Install it, or put it under the node's root`);
+      throw new ExecError('EXEC', `${message}. Install it, or put it under the node's root`);
     }
     const unmappedArgs = this.#expandArgs(line, environment);
     const processEnvironment = mapping.passOn?.(environment, path) ?? environment;
@@ -234,8 +234,8 @@ export class CommandBuilder {
   }
 
   #directories(): readonly ServiceDirectory[] {
-    const { folders } = this.#options.service;
-    return folders.map((directory) => ({ ...directory, path: this.expand(directory.path) }));
+    const { folders: directories } = this.#options.service;
+    return directories.map((directory) => ({ ...directory, path: this.expand(directory.path) }));
   }
 
   #expandArgs(line: ExecLine, environment: Readonly<Record<string, string>>): readonly string[] {
@@ -310,7 +310,7 @@ export class CommandBuilder {
     if (pathExists(hostPath)) return hostPath;
     if (isOptional || path === '~') return root;
     const message = `WorkingDirectory=${path} does not exist`;
-    throw new CannotRun('CHDIR', `${message}. Create it, or write -${path} if it is optional`);
+    throw new ExecError('CHDIR', `${message}. Create it, or write -${path} if it is optional`);
   }
 
   /** Expands %-specifiers. */

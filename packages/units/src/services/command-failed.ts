@@ -1,11 +1,11 @@
 // Describes how a unit's command ended, both as human-readable text and as a systemd result.
 import { UnitError } from '../files/unit-file.js';
-import { CannotRun } from '../processes/cannot-run.js';
+import { ExecError } from '../processes/cannot-run.js';
 import type { ProcessExit } from '../processes/processes.js';
 import { exitToResult } from './restart-policy.js';
 import type { ServiceResult } from './restart-policy.js';
 
-export class CommandFailed extends UnitError {
+export class CommandFailedError extends UnitError {
   readonly exit: ProcessExit;
 
   constructor(path: string, exit: ProcessExit) {
@@ -15,7 +15,7 @@ export class CommandFailed extends UnitError {
 }
 
 /** The service did not follow the startup protocol of its Type=. */
-export class ProtocolBroken extends UnitError {
+export class StartupProtocolError extends UnitError {
   constructor(message: string) {
     super('E_UNIT_START', message);
   }
@@ -34,9 +34,9 @@ export function describeExit({ code, signal, problem, refusal }: ProcessExit): s
  * running gets the result `protocol`.
  */
 export function errorToResult(error: unknown): ServiceResult {
-  if (error instanceof ProtocolBroken) return 'protocol';
-  if (error instanceof CannotRun) return 'exit-code';
-  if (!(error instanceof CommandFailed)) return 'resources';
+  if (error instanceof StartupProtocolError) return 'protocol';
+  if (error instanceof ExecError) return 'exit-code';
+  if (!(error instanceof CommandFailedError)) return 'resources';
   const result = exitToResult(error.exit);
   return result === 'success' ? 'protocol' : result;
 }

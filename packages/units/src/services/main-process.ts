@@ -13,7 +13,7 @@ import type { NotifySocket } from '../processes/notify-socket.js';
 import type { ListedProcess } from '../processes/process-table.js';
 import type { ProcessExit, Processes } from '../processes/processes.js';
 import type { CommandBuilder } from './command-builder.js';
-import { CommandFailed, ProtocolBroken } from './command-failed.js';
+import { CommandFailedError, StartupProtocolError } from './command-failed.js';
 import type { ServiceCommands } from './service-commands.js';
 import type { ServiceProcesses } from './service-processes.js';
 
@@ -113,9 +113,9 @@ export class MainProcess {
       exited,
       begun: programStarted,
     } = commands.spawn(line, isCorralServer ? markReady : undefined);
-    const reportFailure = (exit: ProcessExit): CommandFailed => {
+    const reportFailure = (exit: ProcessExit): CommandFailedError => {
       commands.logExit(exit);
-      return new CommandFailed(line.path, exit);
+      return new CommandFailedError(line.path, exit);
     };
     processes.setMain({ pid, exited }, onExit);
     if (pid === undefined) throw reportFailure(await exited);
@@ -163,7 +163,7 @@ export class MainProcess {
       if (mainProcess !== undefined) return mainProcess;
       const { isEmpty } = processes;
       if (isEmpty && wasEmpty)
-        throw new ProtocolBroken(`it exited without creating PIDFile=${path}`);
+        throw new StartupProtocolError(`it exited without creating PIDFile=${path}`);
       wasEmpty = isEmpty;
       await clock.sleep(pidFilePollMs, { signal });
     }

@@ -7,7 +7,7 @@ import { UnitError } from '../files/unit-file.js';
 import type { Service } from '../options/service.js';
 import type { ProcessExit, Processes } from '../processes/processes.js';
 import type { CommandBuilder } from './command-builder.js';
-import { CommandFailed, describeExit, errorToResult } from './command-failed.js';
+import { CommandFailedError, describeExit, errorToResult } from './command-failed.js';
 import { MainProcess } from './main-process.js';
 import { isCleanExit, mayRestart, exitToResult } from './restart-policy.js';
 import type { ServiceResult, StartLimit } from './restart-policy.js';
@@ -52,7 +52,7 @@ export class RunningService {
    */
   #isStarting = false;
   /** Whether the last stop exceeded TimeoutStopSec=. */
-  #hadToKill = false;
+  #isStopTimedOut = false;
   #exitDuringStart: ProcessExit | undefined;
   /** Why the supervisor killed the service (watchdog or run time limit), if it did. */
   #killCause: { readonly result: ServiceResult; readonly description: string } | undefined;
@@ -139,12 +139,12 @@ export class RunningService {
       const timeoutParts = ['not ready in time', this.#status].filter((part) => part !== undefined);
       const description = startup.isTimedOut ? timeoutParts.join(': ') : errorMessage(error);
       const result = startup.isTimedOut ? 'timeout' : errorToResult(error);
-      if (startup.isTimedOut || !(error instanceof CommandFailed)) {
+      if (startup.isTimedOut || !(error instanceof CommandFailedError)) {
         journal.warn(`${name}: Failed with result '${result}'.`, { reason: description });
       }
       // An invalid or unsupported unit would fail in the same way on every restart.
       const isPermanent = error instanceof UnitError && error.code !== 'E_UNIT_START';
-      this.#handleEnd(result, description, { isHopeless: isPermanent });
+      this.#handleTermination(result, description, { isPermanent });
       return startup.isTimedOut ? 'timeout' : 'failed';
     } finally {
       deadline.cancel();
@@ -163,7 +163,7 @@ export class RunningService {
     await this.#main.listen(invocation);
     const unmetReason = await this.#checkExecCondition();
     if (unmetReason !== undefined) {
-      this.#handleEnd('exec-condition', unmetReason);
+      this.#handleTermination('exec-condition', unmetReason);
       return false;
     }
     await commands.runAll(service.execStartPre);
@@ -185,7 +185,7 @@ export class RunningService {
       await this.#commands.runAll(this.#options.service.execCondition);
       return undefined;
     } catch (error) {
-      const { code, problem } = error instanceof CommandFailed ? error.exit : { code: null };
+      const { code, problem } = error instanceof CommandFailedError ? error.exit : { code: null };
       if (code === null || problem !== undefined || code > 254) throw error;
       return `${errorMessage(error)}, so ExecCondition= is not met`;
     }
@@ -210,7 +210,7 @@ export class RunningService {
       return isCleanExit(earlyExit, service) ? 'done' : 'failed';
     }
     if (service.type === 'oneshot' && !service.remainAfterExit) {
-      this.#handleEnd('success', note, { hasStarted: true });
+      this.#handleTermination('success', note, { hasStarted: true });
       return 'done';
     }
     const hasExited = service.type === 'oneshot' || earlyExit !== undefined;
@@ -269,17 +269,17 @@ export class RunningService {
     const { service, journal, name, builder } = this.#options;
     if (wasActive) {
       if (service.execStop.length > 0) this.state.set('deactivating', 'stop');
-      await this.#runStop('success');
+      await this.#runStopCommands('success');
     }
     await this.#cleanup;
     await this.#terminateProcesses(true);
-    if (hasStarted) await this.#stopPost('success');
+    if (hasStarted) await this.#runStopPost('success');
     if (wasActive) journal.info(`Stopped ${name}.`);
     this.#main.close();
     if (this.state.active !== 'inactive' && this.state.active !== 'failed') {
       builder.removeDirectories(false);
     }
-    if (this.#hadToKill) {
+    if (this.#isStopTimedOut) {
       journal.warn(`${name}: Failed with result 'timeout'.`);
       const reason = 'it did not stop within TimeoutStopSec= and was killed';
       this.state.set('failed', 'failed', { result: 'timeout', reason });
@@ -289,7 +289,7 @@ export class RunningService {
   /** Cancels the start in progress and any scheduled restart. */
   #cancelStart(): void {
     this.#isStartRequested = false;
-    this.#hadToKill = false;
+    this.#isStopTimedOut = false;
     this.#restartTimer?.cancel();
     this.#runtimeTimer?.cancel();
     this.#startController.abort();
@@ -308,10 +308,10 @@ export class RunningService {
   }
 
   readonly #onStopTimeout = (): void => {
-    this.#hadToKill = true;
+    this.#isStopTimedOut = true;
   };
 
-  async #runStop(result: ServiceResult): Promise<void> {
+  async #runStopCommands(result: ServiceResult): Promise<void> {
     const { execStop, timeoutStopMs } = this.#options.service;
     const variables = exitVariables(result, this.#processes.mainExit);
     await this.#commands.runWithin(timeoutStopMs, execStop, variables, this.#onStopTimeout);
@@ -362,7 +362,7 @@ export class RunningService {
     }
     if (isClean) journal.info(`${name}: Deactivated successfully.`);
     else this.#commands.logExit(exit);
-    this.#handleEnd(result ?? (isClean ? 'success' : exitToResult(exit)), description, {
+    this.#handleTermination(result ?? (isClean ? 'success' : exitToResult(exit)), description, {
       hasStarted: true,
     });
   }
@@ -371,20 +371,21 @@ export class RunningService {
    * Handles a service that failed to start or exited on its own. Terminates its remaining
    * processes, and schedules a restart if Restart= calls for one.
    */
-  #handleEnd(
+  #handleTermination(
     result: ServiceResult,
     description: string | undefined,
-    { hasStarted = false, isHopeless: isPermanent = false } = {},
+    { hasStarted = false, isPermanent = false } = {},
   ): void {
     const { service, builder } = this.#options;
     const willRestart = !isPermanent && mayRestart(service, result, this.#processes.mainExit);
     this.#lastExitReason = description;
     this.#runtimeTimer?.cancel();
     // As in systemd, ExecStop= also runs when a started service exits cleanly on its own.
-    const stopped = hasStarted && result === 'success' ? this.#runStop(result) : Promise.resolve();
+    const stopped =
+      hasStarted && result === 'success' ? this.#runStopCommands(result) : Promise.resolve();
     this.#cleanup = stopped
       .then(() => this.#terminateProcesses())
-      .then(() => this.#stopPost(result))
+      .then(() => this.#runStopPost(result))
       .then(() => {
         this.#main.close();
         builder.removeDirectories(willRestart);
@@ -402,7 +403,7 @@ export class RunningService {
     }
   }
 
-  async #stopPost(result: ServiceResult): Promise<void> {
+  async #runStopPost(result: ServiceResult): Promise<void> {
     const { execStopPost, timeoutStopMs } = this.#options.service;
     const variables = exitVariables(result, this.#processes.mainExit);
     await this.#commands.runWithin(timeoutStopMs, execStopPost, variables, this.#onStopTimeout);
@@ -418,7 +419,7 @@ export class RunningService {
       this.state.set('deactivating', 'stop-sigterm');
     }
     const allExited = await this.#processes.terminate((isTimedOut) => {
-      this.#hadToKill ||= isTimedOut;
+      this.#isStopTimedOut ||= isTimedOut;
       if (isStop) this.state.set('deactivating', 'stop-sigkill');
     });
     if (!allExited)

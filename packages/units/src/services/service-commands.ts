@@ -5,10 +5,10 @@ import { errorMessage } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import type { ExecLine } from '../options/command-line.js';
 import type { Service } from '../options/service.js';
-import { CannotRun } from '../processes/cannot-run.js';
+import { ExecError } from '../processes/cannot-run.js';
 import type { ProcessExit, StartedProcess } from '../processes/processes.js';
 import type { CommandBuilder } from './command-builder.js';
-import { CommandFailed } from './command-failed.js';
+import { CommandFailedError } from './command-failed.js';
 import { isCleanExit, exitToResult } from './restart-policy.js';
 import type { ServiceResult } from './restart-policy.js';
 import type { ServiceProcesses } from './service-processes.js';
@@ -89,7 +89,7 @@ export class ServiceCommands {
       }
       return true;
     } catch (error) {
-      if (!(error instanceof CommandFailed || this.#isClosed)) {
+      if (!(error instanceof CommandFailedError || this.#isClosed)) {
         journal.warn(`${name}: Failed to run a command.`, { reason: errorMessage(error) });
       }
       return false;
@@ -116,7 +116,7 @@ export class ServiceCommands {
     const isClean = exit.code === 0 || (isMain && isCleanExit(exit, service));
     if (isClean || line.ignoreFailure) return;
     this.logExit(exit, isMain ? 'Main' : 'Control');
-    throw new CommandFailed(line.path, exit);
+    throw new CommandFailedError(line.path, exit);
   }
 
   /** Records a process's exit in the unit's log. The expected exit of the main process during a stop is skipped. */
@@ -145,7 +145,7 @@ export class ServiceCommands {
         }),
       );
     } catch (error) {
-      if (!(error instanceof CannotRun)) throw error;
+      if (!(error instanceof ExecError)) throw error;
       const exit = { code: error.exitCode, signal: null, problem: error.message };
       return { pid: undefined, exited: Promise.resolve(exit) };
     }

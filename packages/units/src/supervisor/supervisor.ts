@@ -174,11 +174,11 @@ export class Supervisor {
     const wanted = plan.wanted.map((name) => this.#resolveAlias(name));
     const sequential = plan.sequential.map((name) => this.#resolveAlias(name));
     const jobs = this.#queueStarts([...wanted, ...sequential], sequential);
-    if (await this.#waitBriefly(jobs)) return;
+    if (await this.#waitForJobsWithTimeout(jobs)) return;
     const { urgent } = options;
     if (urgent !== undefined && this.#queue.has(urgent)) {
       await this.start(urgent);
-      await this.#waitBriefly(jobs);
+      await this.#waitForJobsWithTimeout(jobs);
     }
     for (const { name, result } of jobs.values()) {
       if (result === undefined)
@@ -257,7 +257,7 @@ export class Supervisor {
   }
 
   /** Waits up to `slowJobTimeoutMs` for the jobs, and returns whether all of them finished. */
-  async #waitBriefly(jobs: Jobs): Promise<boolean> {
+  async #waitForJobsWithTimeout(jobs: Jobs): Promise<boolean> {
     let timer: Timer | undefined;
     const timeout = new Promise<false>((resolve) => {
       timer = this.#options.clock.setTimer(slowJobTimeoutMs, () => resolve(false));

@@ -5,7 +5,7 @@ import { sendCall } from '@corral/kit';
 import type { CallCodec } from '@corral/kit';
 import { FakeUnits, managerContractTests } from '@corral/units/testing';
 import { describe, expect, it } from 'vitest';
-import { callForm } from '../../src/control/wire-format.js';
+import { createCallCodec } from '../../src/control/wire-format.js';
 import { openControl, localUnitManager } from '../../src/control/open-control.js';
 import { serveControl } from '../../src/control/serve-control.js';
 import type { UnitManager } from '../../src/manager/unit-manager.js';
@@ -126,7 +126,9 @@ describe('control socket', () => {
   ])('rejects a request with %s', async (_label, method, params, message) => {
     await using node = await serveTestNode();
 
-    const call = sendCall(node.socket, () => ({ method, params }), { form: callForm(method) });
+    const call = sendCall(node.socket, () => ({ method, params }), {
+      form: createCallCodec(method),
+    });
     await expect(call).rejects.toThrow(message);
   });
 
@@ -144,7 +146,7 @@ describe('control socket', () => {
     await using node = await serveTestNode();
     node.writeUnit('a.service', '[Service]\nExecStart=/a\n');
     const form: CallCodec = {
-      ...callForm(),
+      ...createCallCodec(),
       writeCall: () => ({ call, words: args }),
       readLine: (json) => ({ kind: 'result', result: json }),
     };

@@ -123,7 +123,7 @@ describe('services that use sd_notify', () => {
     expect([stateBefore, node.stateOf('a.service')]).toEqual(['activating', 'active']);
     expect(node.reasonOf('a.service')).toBe('serves');
     await node.supervisor.stop('a.service');
-    expect(node.processes.sockets).toBe(0);
+    expect(node.processes.openSocketCount).toBe(0);
   });
 
   it.each([

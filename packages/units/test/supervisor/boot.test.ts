@@ -49,7 +49,7 @@ describe('cloud-config commands at boot', () => {
       node.processes.exit(`/${name}`, { code });
     }
     await node.clock.advance(0);
-    node.processes.ready('/corral/server');
+    node.processes.signalReady('/corral/server');
     await booted;
 
     expect(snapshots.map((events) => events.at(-1))).toEqual(['start /a', 'start /b', 'start /c']);
@@ -68,7 +68,7 @@ describe('cloud-config commands at boot', () => {
     await node.clock.advance(0);
     const eventsBefore = [...node.processes.events];
     const reason = node.reasonOf('a.service');
-    node.processes.ready('/corral/server');
+    node.processes.signalReady('/corral/server');
     await node.clock.advance(0);
     for (const name of ['a', 'b']) {
       node.processes.exit(`/${name}`, {});
@@ -86,7 +86,7 @@ describe('cloud-config commands at boot', () => {
 
     const booted = boot(node, startCommands('etcd2', 'a', 'b'));
     await node.clock.advance(0);
-    node.processes.ready('/corral/server');
+    node.processes.signalReady('/corral/server');
     await node.clock.advance(0);
     const job = node.supervisor.command('start', 'b.service');
     await node.clock.advance(0);
@@ -108,7 +108,7 @@ describe('cloud-config commands at boot', () => {
       { command: 'stop', unit: 'a.service' },
     ]);
     await node.clock.advance(0);
-    node.processes.ready('/corral/server');
+    node.processes.signalReady('/corral/server');
     await booted;
 
     expect(node.processes.events).toEqual(['start /b', 'start /corral/server']);
@@ -125,7 +125,7 @@ describe('a boot without options', () => {
 
     const booted = node.supervisor.boot();
     await node.clock.advance(0);
-    if (started.length > 0) node.processes.ready('/corral/server');
+    if (started.length > 0) node.processes.signalReady('/corral/server');
     await booted;
 
     expect(node.processes.events).toEqual(started.map((path) => `start ${path}`));
@@ -152,7 +152,7 @@ describe('a hanging job', () => {
     await node.clock.advance(9_999);
     const eventsBefore = [...node.processes.events];
     await node.clock.advance(1);
-    node.processes.ready('/corral/server');
+    node.processes.signalReady('/corral/server');
     await node.clock.advance(0);
     node.processes.exit('/later', {});
     await node.clock.advance(10_000);
@@ -171,7 +171,7 @@ describe('a hanging job', () => {
 
     const booted = boot(node, startCommands('etcd2', 'hangs', 'later'));
     await node.clock.advance(0);
-    node.processes.ready('/corral/server');
+    node.processes.signalReady('/corral/server');
     await node.clock.advance(0);
     await node.supervisor.killAll();
     await booted;

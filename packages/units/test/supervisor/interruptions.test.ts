@@ -64,7 +64,7 @@ describe('stopping a service', () => {
     await clock.advance(100);
 
     expect(await start).toBe('canceled');
-    expect(processes.sockets).toBe(0);
+    expect(processes.openSocketCount).toBe(0);
     expect(processes.events).toEqual(['start /after']);
   });
 });

@@ -57,7 +57,7 @@ describe('starting a service', () => {
     const start = node.supervisor.start('a.service');
     await flushPromises();
     const stateBefore = node.stateOf('a.service');
-    node.processes.ready('/corral/server');
+    node.processes.signalReady('/corral/server');
 
     expect(await start).toBe('done');
     expect([stateBefore, node.stateOf('a.service')]).toEqual(['activating', 'active']);

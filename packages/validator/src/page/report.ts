@@ -9,9 +9,9 @@ const singulars = { error: 'error', warning: 'warning', info: 'note' } as const;
  * At most this many findings are listed. A file with more has a bigger problem than typos, and a
  * longer list would not help.
  */
-const listedMax = 200;
+const listedFindingsMax = 200;
 /** At most this many identical findings are listed. */
-const identicalListedMax = 20;
+const identicalFindingsListedMax = 20;
 
 /** Selects the findings to list. Identical findings are capped, so that they cannot crowd out different ones. */
 export function selectListed(findings: readonly ResponseFinding[]): readonly ResponseFinding[] {
@@ -20,9 +20,9 @@ export function selectListed(findings: readonly ResponseFinding[]): readonly Res
     const key = `${message}\n${hint}`;
     const count = (counts.get(key) ?? 0) + 1;
     counts.set(key, count);
-    return count <= identicalListedMax;
+    return count <= identicalFindingsListedMax;
   });
-  return listed.slice(0, listedMax);
+  return listed.slice(0, listedFindingsMax);
 }
 
 /**
@@ -30,7 +30,7 @@ export function selectListed(findings: readonly ResponseFinding[]): readonly Res
  * `listedFindingsMax` even if they are identical.
  */
 export function selectMarked(findings: readonly ResponseFinding[]): readonly ResponseFinding[] {
-  return [...new Set([...findings.slice(0, listedMax), ...selectListed(findings)])];
+  return [...new Set([...findings.slice(0, listedFindingsMax), ...selectListed(findings)])];
 }
 
 export function worstSeverity(findings: readonly ResponseFinding[]): Severity | 'none' {

@@ -14,8 +14,8 @@ import {
   urlsForClients,
 } from '@corral/cluster';
 import type { Cluster, NodeStatus } from '@corral/cluster';
-import { commandVariable, openKeyWarnings } from '@corral/etcd-client/open-keys';
-import { selectApi, needsNoStore } from '@corral/etcd-client/which-api';
+import { commandVariable, unprotectedKeyWarnings } from '@corral/etcd-client/open-keys';
+import { selectApi, isOfflineCommand } from '@corral/etcd-client/which-api';
 import { ClusterError, shellQuote, withMarkerVariables } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { tell } from '../../context/context.js';
@@ -36,7 +36,7 @@ export async function runEtcdctl(
   const api = selectApi(words, chosen);
   // Where one is chosen, etcdctl itself knows no command of the other.
   const given = { ...context.environment, ...(chosen === undefined ? {} : { ETCDCTL_API: api }) };
-  if (needsNoStore(words, api)) {
+  if (isOfflineCommand(words, api)) {
     return runOnMachine(['etcdctl', ...words], context.ends, given);
   }
   const cluster = await openCluster(undefined, flags, context, 'ambiguous');
@@ -70,7 +70,7 @@ async function warningsOf(
   const limits = { timeoutMs: 2_000 };
   await using v2 = await cluster.client(limits);
   await using v3 = servesV3(cluster.plan) ? await cluster.etcd3(limits) : undefined;
-  return await openKeyWarnings(`v${api}`, { v2, v3 }, commandOf(cluster));
+  return await unprotectedKeyWarnings(`v${api}`, { v2, v3 }, commandOf(cluster));
 }
 
 function commandOf({ name }: Cluster): string {

@@ -130,12 +130,12 @@ function adviseOnPorts({ listenClient, listenPeer }: Etcd2Settings): Advice[] {
 function adviseOnCertificates(settings: Etcd2Settings): Advice[] {
   const { section, source, listenClient, listenPeer, advertiseClient, advertisePeer } = settings;
   const checkSchemes = (
-    listening: readonly EtcdUrl[],
-    advertised: readonly EtcdUrl[],
+    listenUrls: readonly EtcdUrl[],
+    advertisedUrls: readonly EtcdUrl[],
     prefix: '' | 'peer_',
   ): Advice[] => {
     const keys = [`${prefix}cert_file`, `${prefix}key_file`];
-    const httpsUrl = listening.find(({ scheme }) => scheme === 'https');
+    const httpsUrl = listenUrls.find(({ scheme }) => scheme === 'https');
     const hasCertificate = keys.every((key) => getText(section, key) !== '');
     const variable = `ETCD_${prefix.toUpperCase()}CERT_FILE`;
     if (httpsUrl !== undefined && !hasCertificate && !source.text.includes(variable)) {
@@ -150,8 +150,8 @@ function adviseOnCertificates(settings: Etcd2Settings): Advice[] {
         ),
       ];
     }
-    return advertised.flatMap((url) => {
-      const [listener] = listening.filter(({ port }) => port === url.port);
+    return advertisedUrls.flatMap((url) => {
+      const [listener] = listenUrls.filter(({ port }) => port === url.port);
       if (listener === undefined || listener.scheme === url.scheme) return [];
       const message = `this URL advertises ${url.scheme}, but port ${url.port} serves ${listener.scheme}`;
       return [

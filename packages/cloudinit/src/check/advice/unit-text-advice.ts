@@ -19,7 +19,7 @@ type UnitText = {
   readonly isComplete: boolean;
 };
 
-const ruleByFlawKind: Readonly<Record<UnitProblem['kind'], RuleId>> = {
+const ruleByProblemKind: Readonly<Record<UnitProblem['kind'], RuleId>> = {
   line: 'unit-line',
   option: 'unit-option',
   value: 'unit-value',
@@ -94,7 +94,7 @@ function adviseOnText({ name, node, text, isComplete }: UnitText, source: Source
   });
   const syntaxAdvice = checkUnitText(name, text, isComplete).map(
     ({ kind, line, part, message, hint }): Advice => ({
-      rule: ruleByFlawKind[kind],
+      rule: ruleByProblemKind[kind],
       position: source.locateInBlock(node, line, part),
       message,
       hint,

@@ -7,11 +7,11 @@ import { splitLinesCached } from '../../read/text-lines.js';
  * One step of a path: a key as written in the source, or a list index. Undefined if the source has
  * no text to search for.
  */
-export type PathPart = string | number | undefined;
+export type PathSegment = string | number | undefined;
 
 /** The path to a node, as a linked list from the node to the root. */
 export type Path = {
-  readonly part: PathPart;
+  readonly segment: PathSegment;
   readonly parent: Path | undefined;
   /** Caches the line of this node, because the search for each descendant starts there. */
   referenceLine: number | undefined;
@@ -51,14 +51,14 @@ export class ReferenceLines {
     return path.referenceLine;
   }
 
-  #find({ part, parent }: Path): number {
+  #find({ segment, parent }: Path): number {
     const startLine = parent === undefined ? 1 : this.lineOf(parent);
-    if (startLine === 0 || part === undefined) return 0;
-    if (typeof part === 'string') {
-      const lines = this.#linesByKey.get(part) ?? [];
+    if (startLine === 0 || segment === undefined) return 0;
+    if (typeof segment === 'string') {
+      const lines = this.#linesByKey.get(segment) ?? [];
       return lines[lowerBound(lines, startLine)] ?? 0;
     }
-    return this.#listItemLines[lowerBound(this.#listItemLines, startLine) + part] ?? 0;
+    return this.#listItemLines[lowerBound(this.#listItemLines, startLine) + segment] ?? 0;
   }
 }
 

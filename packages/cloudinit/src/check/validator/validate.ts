@@ -8,7 +8,7 @@ import { compareByPosition } from '../findings/findings.js';
 import type { Finding } from '../findings/findings.js';
 import { misplacedKeyHint, typeHint, valueHint } from './key-hints.js';
 import { ReferenceLines } from './reference-lines.js';
-import type { Path, PathPart } from './reference-lines.js';
+import type { Path, PathSegment } from './reference-lines.js';
 import { isRequestUri } from './request-uri.js';
 import { describeLookalike } from '../advice/value-advice.js';
 import { rules } from '../findings/rules.js';
@@ -23,7 +23,7 @@ import type { MapNode, Position, TreeNode } from '../../read/tree-node.js';
  * At most this many distinct unknown keys per section get a "did you mean" suggestion, because
  * searching for a similar key is slow.
  */
-const hintsMax = 100;
+const suggestionsMax = 100;
 const keyLengthMax = 64;
 
 type FindingText = { readonly message: string; readonly hint: string | undefined };
@@ -75,7 +75,7 @@ class Validator {
   checkMap(node: MapNode, schema: Schema, parent?: NodeLocation): void {
     if (schema.kind !== 'map') return;
     for (const { key, rawKey, keyPosition, value } of node.entries) {
-      const location = { position: keyPosition, part: rawKey, parent, referenceLine: undefined };
+      const location = { position: keyPosition, segment: rawKey, parent, referenceLine: undefined };
       const valueSchema = schema.keys.get(key);
       if (valueSchema === undefined) {
         this.#reportUnknownKey(key, location, schema.keys);
@@ -115,7 +115,7 @@ class Validator {
     if (cache.size === 0) this.#unknownKeyCache.set(knownKeys, cache);
     let findingText = cache.get(key);
     if (findingText === undefined) {
-      const shouldSuggest = key.length <= keyLengthMax && cache.size < hintsMax;
+      const shouldSuggest = key.length <= keyLengthMax && cache.size < suggestionsMax;
       const hint = this.#withHints
         ? keyHint(key, location, shouldSuggest ? knownKeys : undefined)
         : undefined;
@@ -140,7 +140,7 @@ class Validator {
       for (const [i, item] of node.items.entries()) {
         const itemLocation = {
           position: item.position,
-          part: i,
+          segment: i,
           parent: location,
           referenceLine: undefined,
         };
@@ -192,7 +192,7 @@ class Validator {
     for (const [i, item] of items.entries()) this.#checkFile(item, [files?.rawKey, i]);
   }
 
-  #checkFile(item: TreeNode, path: readonly PathPart[]): void {
+  #checkFile(item: TreeNode, path: readonly PathSegment[]): void {
     const pathEntry = getEntry(item, 'path');
     const encoding = getEntry(item, 'encoding');
     const content = getEntry(item, 'content');
@@ -256,9 +256,9 @@ function keyHint(
   return misplacedKeyHint(key, findParentKey(location));
 }
 
-function createLocation(position: Position, path: readonly PathPart[]): NodeLocation {
+function createLocation(position: Position, path: readonly PathSegment[]): NodeLocation {
   const parent = path.length > 1 ? createLocation(position, path.slice(0, -1)) : undefined;
-  return { position, part: path.at(-1), parent, referenceLine: undefined };
+  return { position, segment: path.at(-1), parent, referenceLine: undefined };
 }
 
 function matchesSchema(node: TreeNode, schema: Schema): boolean {
@@ -283,5 +283,7 @@ function matchesSchema(node: TreeNode, schema: Schema): boolean {
 /** Returns the nearest enclosing key, with hyphens replaced by underscores. Returns undefined at the top level. */
 function findParentKey({ parent }: Path): string | undefined {
   if (parent === undefined) return undefined;
-  return typeof parent.part === 'string' ? parent.part.replaceAll('-', '_') : findParentKey(parent);
+  return typeof parent.segment === 'string'
+    ? parent.segment.replaceAll('-', '_')
+    : findParentKey(parent);
 }

@@ -3,7 +3,7 @@
 import { createDialMap, dialVariable, errorMessage, readClientTls } from '@corral/kit';
 import { discoverEndpoints, splitUser } from '../../command-line/connection.js';
 import type { EtcdClientOptions } from '../../sender.js';
-import { Exit, badArguments } from './exit.js';
+import { ExitError, badArguments } from './exit.js';
 import type { Io } from '../../command-line/io.js';
 import type { Flags } from './flags.js';
 
@@ -20,7 +20,7 @@ export async function resolveEndpoints(flags: Flags, io: Io): Promise<readonly E
       io.resolveSrv,
       flags.text('discovery-srv-name'),
     ).catch((error: unknown) => {
-      throw new Exit('error', errorMessage(error));
+      throw new ExitError('error', errorMessage(error));
     });
     const isAllowed = (url: string): boolean =>
       url.startsWith('https:') || flags.bool('insecure-discovery');

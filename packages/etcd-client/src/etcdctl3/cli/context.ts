@@ -21,7 +21,7 @@ export type Context = Display & {
    */
   readonly mayChooseMember: boolean;
   /** Applies user, role and auth commands to both APIs. Undefined for other commands, and if ETCDCTL_API is set. */
-  readonly both: BothAccounts | undefined;
+  readonly bothApis: BothAccounts | undefined;
   readonly caller: Etcd3Caller;
   /** Returns a caller that uses only the given endpoint. */
   readonly callerForEndpoint: (endpoint: Endpoint) => Etcd3Caller;

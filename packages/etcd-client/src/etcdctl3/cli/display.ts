@@ -1,7 +1,7 @@
 // The output formats of the v3 etcdctl. Each command provides a renderer for every format that it
 // supports.
 import type { MessageType, ResponseHeader, Sparse, keyValue, MessageOf } from '@corral/etcd3';
-import { Exit } from './exit.js';
+import { ExitError } from './exit.js';
 import { goJson } from '../go-format/go-json.js';
 import { formatHex, quote } from '../go-format/go-text.js';
 
@@ -31,7 +31,7 @@ export function createDisplay(
   write: (bytes: Uint8Array) => void,
 ): Display {
   const format = outputFormats.find((candidate) => candidate === formatName);
-  if (format === undefined) throw new Exit('badFeature', 'unsupported output format');
+  if (format === undefined) throw new ExitError('badFeature', 'unsupported output format');
   const print = (text: string): void => {
     if (text !== '') write(Buffer.from(text, 'latin1'));
   };
@@ -42,7 +42,7 @@ export function createDisplay(
     show: (renderers) => {
       const render = renderers[format];
       if (render === undefined) {
-        throw new Exit('badFeature', `${format} not supported as output format`);
+        throw new ExitError('badFeature', `${format} not supported as output format`);
       }
       print(render());
     },

@@ -12,7 +12,7 @@ export const exitCodes = {
 } as const;
 
 /** Ends the program with an exit code. If the message is empty, nothing is printed. */
-export class Exit extends CodedError<'E_ETCDCTL3_EXIT'> {
+export class ExitError extends CodedError<'E_ETCDCTL3_EXIT'> {
   readonly exitCode: number;
 
   constructor(exit: keyof typeof exitCodes | number, message = '') {
@@ -21,6 +21,6 @@ export class Exit extends CodedError<'E_ETCDCTL3_EXIT'> {
   }
 }
 
-export function badArguments(message: string): Exit {
-  return new Exit('badArguments', message);
+export function badArguments(message: string): ExitError {
+  return new ExitError('badArguments', message);
 }

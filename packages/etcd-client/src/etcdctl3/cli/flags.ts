@@ -3,7 +3,7 @@
 // strconv).
 import { parseGoBoolean, parseGoDuration } from '@corral/kit';
 import { fromByteString } from '../../command-line/bytes.js';
-import { Exit, badArguments } from './exit.js';
+import { ExitError, badArguments } from './exit.js';
 import { unquote } from '../go-format/go-text.js';
 
 export type FlagKind = 'bool' | 'text' | 'int' | 'duration';
@@ -12,12 +12,12 @@ export type Flag = {
   readonly name: string;
   readonly short?: string;
   readonly kind: FlagKind;
-  readonly fallback: string;
+  readonly defaultValue: string;
   readonly usage: string;
 };
 
-export function flag(kind: FlagKind, fallback: string, name: string, usage: string): Flag {
-  return { kind, fallback, name, usage };
+export function flag(kind: FlagKind, defaultValue: string, name: string, usage: string): Flag {
+  return { kind, defaultValue, name, usage };
 }
 
 export function bool(name: string, usage: string): Flag {
@@ -28,8 +28,8 @@ export function int(name: string, usage: string): Flag {
   return flag('int', '0', name, usage);
 }
 
-export function text(name: string, usage: string, fallback = ''): Flag {
-  return flag('text', fallback, name, usage);
+export function text(name: string, usage: string, defaultValue = ''): Flag {
+  return flag('text', defaultValue, name, usage);
 }
 
 export class Flags {
@@ -56,7 +56,7 @@ export class Flags {
   }
 
   text(name: string): string {
-    return this.#values.get(name) ?? this.#flag(name).fallback;
+    return this.#values.get(name) ?? this.#flag(name).defaultValue;
   }
 
   bool(name: string): boolean {
@@ -140,10 +140,10 @@ function readShort(
 }
 
 /** A command-line syntax error, which is printed together with the command's help. */
-export class UsageExit extends Exit {}
+export class UsageError extends ExitError {}
 
-function usageError(message: string): UsageExit {
-  return new UsageExit('error', message);
+function usageError(message: string): UsageError {
+  return new UsageError('error', message);
 }
 
 function validateValue(kind: FlagKind, value: string): string | undefined {
@@ -169,7 +169,7 @@ function invalidSyntaxMessage(parser: string, value: string): string {
 }
 
 /** Parses a decimal integer. On failure, throws the `ExitError` that `toError` builds from the reason. */
-export function parseDecimal(arg: string, toError: (reason: string) => Exit): number {
+export function parseDecimal(arg: string, toError: (reason: string) => ExitError): number {
   if (/^[+-]?\d+$/.test(arg)) return Number(arg);
   throw toError(invalidSyntaxMessage('ParseInt', arg));
 }
@@ -223,7 +223,7 @@ export function splitLine(line: string): readonly string[] {
     if (token.startsWith("'")) return fromByteString(token.slice(1, -1));
     if (!token.startsWith('"')) return fromByteString(token);
     const bytes = unquote(token);
-    if (bytes === undefined) throw new Exit('invalidInput', 'invalid syntax');
+    if (bytes === undefined) throw new ExitError('invalidInput', 'invalid syntax');
     return fromByteString(bytes);
   });
 }

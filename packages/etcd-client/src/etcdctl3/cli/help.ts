@@ -59,15 +59,17 @@ function section(title: string, text: string): string {
 
 function createHelpFlag(name: string): Flag {
   const usage = `help for ${name}`;
-  return { name: 'help', short: 'h', kind: 'bool', fallback: 'false', usage };
+  return { name: 'help', short: 'h', kind: 'bool', defaultValue: 'false', usage };
 }
 
 function formatOptions(flags: readonly Flag[]): string {
   const sorted = [...flags].sort((a, b) => (a.name < b.name ? -1 : 1));
-  const rows = sorted.map(({ name, short, kind, fallback, usage }) => {
+  const rows = sorted.map(({ name, short, kind, defaultValue, usage }) => {
     const shortForm = short === undefined ? '    ' : `-${short}, `;
     const value =
-      kind === 'bool' ? `[=${fallback}]` : `=${kind === 'text' ? `"${fallback}"` : fallback}`;
+      kind === 'bool'
+        ? `[=${defaultValue}]`
+        : `=${kind === 'text' ? `"${defaultValue}"` : defaultValue}`;
     return [`${shortForm}--${name}${value}`, usage] as const;
   });
   return formatColumns(rows, '  ');

@@ -3,7 +3,7 @@
 import { randomBytes } from 'node:crypto';
 import { endOfPrefix } from '../../v3/bytes.js';
 import { toByteString } from '../../command-line/bytes.js';
-import { Exit } from '../cli/exit.js';
+import { ExitError } from '../cli/exit.js';
 import type { Context } from '../cli/context.js';
 
 const loads: Readonly<Record<string, { readonly rate: number; readonly clients: number }>> = {
@@ -26,13 +26,13 @@ export async function runCheckPerf(context: Context): Promise<void> {
   const { flags, caller, io, callOptions, print } = context;
   const loadName = flags.text('load');
   const load = loads[loadAliases.get(loadName) ?? loadName];
-  if (load === undefined) throw new Exit('badFeature', `unknown load option ${loadName}`);
+  if (load === undefined) throw new ExitError('badFeature', `unknown load option ${loadName}`);
   const prefix = toByteString(flags.text('prefix'));
   const range = { key: prefix, rangeEnd: endOfPrefix(prefix) };
   const { kvs } = await caller.call('range', { ...range, limit: 1 }, callOptions);
   if (kvs.length > 0) {
     const advice = 'use another --prefix, or delete them';
-    throw new Exit('invalidInput', `prefix "${flags.text('prefix')}" has keys: ${advice}`);
+    throw new ExitError('invalidInput', `prefix "${flags.text('prefix')}" has keys: ${advice}`);
   }
   const latencies = await runWriteLoad(context, load, prefix);
   const { header } = await caller.call('deleteRange', range, { signal: io.signal });
@@ -50,7 +50,7 @@ export async function runCheckPerf(context: Context): Promise<void> {
   const hasPassed = verdicts.every(({ ok }) => ok);
   print(verdicts.map(({ ok, text }) => `${ok ? 'PASS' : 'FAIL'}: ${text}\n`).join(''));
   print(hasPassed ? 'PASS\n' : 'FAIL\n');
-  if (!hasPassed) throw new Exit('error');
+  if (!hasPassed) throw new ExitError('error');
 }
 
 /** Runs the write load, and returns the latency of each write in seconds. */

@@ -6,7 +6,9 @@ import { badArguments } from '../cli/exit.js';
 
 const actions = { validate: 0, enable: 1, cancel: 2 };
 
-export function runDowngrade(action: keyof typeof actions): (context: Context) => Promise<void> {
+export function createDowngradeHandler(
+  action: keyof typeof actions,
+): (context: Context) => Promise<void> {
   return async ({ args, caller, callOptions, show }) => {
     const [version = ''] = args;
     if (action !== 'cancel') {

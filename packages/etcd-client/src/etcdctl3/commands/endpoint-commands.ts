@@ -6,7 +6,7 @@ import type { ResponseOf } from '../../v3/caller.js';
 import { parseEndpoint } from '../cli/connection-settings.js';
 import type { Endpoint } from '../cli/connection-settings.js';
 import { errorText } from '../../command-line/error-text.js';
-import { Exit, badArguments } from '../cli/exit.js';
+import { ExitError, badArguments } from '../cli/exit.js';
 import type { Context } from '../cli/context.js';
 import { fieldLine, headerFields, messageRenderers, tableRenderers } from '../cli/display.js';
 import { parseMemberId, requireSingleArg } from '../cli/flags.js';
@@ -19,7 +19,10 @@ async function targetEndpoints(context: Context): Promise<readonly Endpoint[]> {
   if (!flags.bool('cluster')) return endpoints;
   const { members } = await caller.call('memberList', {}, callOptions).catch((error: unknown) => {
     const reason = errorText(error);
-    throw new Exit('error', `failed to fetch endpoints from etcd cluster member list: ${reason}`);
+    throw new ExitError(
+      'error',
+      `failed to fetch endpoints from etcd cluster member list: ${reason}`,
+    );
   });
   return members.flatMap(({ clientUrls }) =>
     clientUrls.flatMap((url) => parseEndpoint(url, flags)),
@@ -66,7 +69,7 @@ export async function runEndpointHealth(context: Context): Promise<void> {
       },
     });
   }
-  if (results.some(({ health }) => !health)) throw new Exit('error', 'unhealthy cluster');
+  if (results.some(({ health }) => !health)) throw new ExitError('error', 'unhealthy cluster');
 }
 
 /** An endpoint is healthy if it serves a quorum read and has no active alarm. */
@@ -130,7 +133,7 @@ export async function runEndpointStatus(context: Context): Promise<void> {
         return `{"Endpoint":${goJsonString(endpoint)},"Status":${goJson(rpcs.status.response, status)}}`;
       }),
   });
-  if (failure !== undefined) throw new Exit('error');
+  if (failure !== undefined) throw new ExitError('error');
 }
 
 const statusHeaders = [
@@ -222,7 +225,7 @@ export async function runEndpointHashKv(context: Context): Promise<void> {
         return `{"Endpoint":${goJsonString(endpoint)},"HashKV":${goJson(rpcs.hashKv.response, hash)}}`;
       }),
   });
-  if (failure !== undefined) throw new Exit('error', failure);
+  if (failure !== undefined) throw new ExitError('error', failure);
 }
 
 function jsonArray<T>(elements: readonly T[], toJson: (element: T) => string): string {
@@ -232,7 +235,7 @@ function jsonArray<T>(elements: readonly T[], toJson: (element: T) => string): s
 export async function runDefrag(context: Context): Promise<void> {
   if (context.flags.text('data-dir') !== '') {
     const advice = 'omit --data-dir to defragment a running member';
-    throw new Exit('badFeature', `this etcdctl cannot defragment a data directory: ${advice}`);
+    throw new ExitError('badFeature', `this etcdctl cannot defragment a data directory: ${advice}`);
   }
   const { failure } = await queryEachEndpoint(
     context,
@@ -242,7 +245,7 @@ export async function runDefrag(context: Context): Promise<void> {
     },
     (endpoint) => `Failed to defragment etcd member[${endpoint}]`,
   );
-  if (failure !== undefined) throw new Exit('error');
+  if (failure !== undefined) throw new ExitError('error');
 }
 
 const alarmNames = ['NONE', 'NOSPACE', 'CORRUPT'];

@@ -4,7 +4,7 @@ import { rpcs } from '@corral/etcd3';
 import { endOfPrefix } from '../../v3/bytes.js';
 import type { RequestOf, ResponseOf } from '../../v3/caller.js';
 import { toByteString } from '../../command-line/bytes.js';
-import { Exit, badArguments } from '../cli/exit.js';
+import { ExitError, badArguments } from '../cli/exit.js';
 import type { Context } from '../cli/context.js';
 import type { Renderers, Display } from '../cli/display.js';
 import { fieldLine, headerFields, messageRenderers, keyValueFields } from '../cli/display.js';
@@ -85,10 +85,10 @@ export function rangeRequest({ flags, args }: CommandArgs): RequestOf<'range'> {
   const sortTarget = sortTargets.indexOf(flags.text('sort-by').toUpperCase() || 'KEY');
   const range = parseRange({ flags, args });
   if (!['l', 's'].includes(consistency)) {
-    throw new Exit('badFeature', `unknown consistency flag "${consistency}"`);
+    throw new ExitError('badFeature', `unknown consistency flag "${consistency}"`);
   }
-  if (sortOrder < 0) throw new Exit('badFeature', `bad sort order ${flags.text('order')}`);
-  if (sortTarget < 0) throw new Exit('badFeature', `bad sort target ${flags.text('sort-by')}`);
+  if (sortOrder < 0) throw new ExitError('badFeature', `bad sort order ${flags.text('order')}`);
+  if (sortTarget < 0) throw new ExitError('badFeature', `bad sort target ${flags.text('sort-by')}`);
   return {
     ...range,
     sortOrder,
@@ -183,7 +183,7 @@ export async function runCompaction({
   print,
 }: Context): Promise<void> {
   const arg = requireSingleArg(args, 'compaction command needs 1 argument');
-  const revision = parseDecimal(arg, (reason) => new Exit('error', reason));
+  const revision = parseDecimal(arg, (reason) => new ExitError('error', reason));
   await caller.call('compact', { revision, physical: flags.bool('physical') }, callOptions);
   print(`compacted revision ${revision}\n`);
 }

@@ -3,7 +3,7 @@ import { failures, rpcs } from '@corral/etcd3';
 import type { MessageType, ResponseHeader } from '@corral/etcd3';
 import { responseHeader } from '@corral/etcd3';
 import { errorText } from '../../command-line/error-text.js';
-import { Exit, badArguments } from '../cli/exit.js';
+import { ExitError, badArguments } from '../cli/exit.js';
 import type { Context } from '../cli/context.js';
 import type { Renderers } from '../cli/display.js';
 import { fieldLine, headerFields, messageRenderers } from '../cli/display.js';
@@ -16,7 +16,7 @@ export async function runLeaseGrant({ args, caller, callOptions, show }: Context
   const response = await caller
     .call('leaseGrant', { ttl: requestedTtl }, callOptions)
     .catch((error: unknown) => {
-      throw new Exit('error', `failed to grant lease (${errorText(error)})`);
+      throw new ExitError('error', `failed to grant lease (${errorText(error)})`);
     });
   const { id, ttl, error, header } = response;
   show({
@@ -33,7 +33,7 @@ export async function runLeaseGrant({ args, caller, callOptions, show }: Context
 export async function runLeaseRevoke({ args, caller, callOptions, show }: Context): Promise<void> {
   const id = parseLeaseIdArg(args, 'lease revoke command needs 1 argument');
   const response = await caller.call('leaseRevoke', { id }, callOptions).catch((error: unknown) => {
-    throw new Exit('error', `failed to revoke lease (${errorText(error)})`);
+    throw new ExitError('error', `failed to revoke lease (${errorText(error)})`);
   });
   show({
     simple: () => `lease ${formatLeaseId(id)} revoked\n`,
@@ -92,7 +92,7 @@ export async function runLeaseKeepAlive(context: Context): Promise<void> {
     const response = await callLeaseRpc(context, 'leaseKeepAlive', { id });
     const { ttl, header } = response;
     if (ttl === 0) {
-      if (flags.bool('once')) throw new Exit('badConnection', failures.leaseNotFound.message);
+      if (flags.bool('once')) throw new ExitError('badConnection', failures.leaseNotFound.message);
       if (format === 'simple') print(`lease ${formatLeaseId(id)} expired or revoked.\n`);
       return;
     }
@@ -113,7 +113,7 @@ async function callLeaseRpc<Name extends 'leaseTimeToLive' | 'leaseLeases' | 'le
   request: Parameters<typeof caller.call<Name>>[1],
 ): ReturnType<typeof caller.call<Name>> {
   return caller.call(name, request, callOptions).catch((error: unknown) => {
-    throw new Exit('badConnection', errorText(error));
+    throw new ExitError('badConnection', errorText(error));
   });
 }
 

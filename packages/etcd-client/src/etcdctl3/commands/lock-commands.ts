@@ -6,7 +6,7 @@ import { Lease } from '../../v3/lease.js';
 import { enqueueAndWait } from '../../v3/lock.js';
 import { waitForChange } from '../../v3/watch.js';
 import { toByteString, fromByteString } from '../../command-line/bytes.js';
-import { Exit, badArguments } from '../cli/exit.js';
+import { ExitError, badArguments } from '../cli/exit.js';
 import type { Context } from '../cli/context.js';
 import { rangeRenderers } from './key-commands.js';
 import { formatExitStatus, formatExecError } from '../go-format/program-exit.js';
@@ -21,16 +21,16 @@ export async function runLock(context: Context): Promise<void> {
     throw badArguments('lock takes a lock name argument and an optional command to execute');
   }
   const request = { name, ttlSeconds: flags.int('ttl') };
-  await withQueueHead(context, request, async ({ key, createRevision }, lease) => {
+  await withLock(context, request, async ({ key, createRevision }, lease) => {
     if (program.length === 0) return holdUntilSignal(context, key, lease, 'session expired');
     const variables = {
       ETCD_LOCK_KEY: fromByteString(key),
       ETCD_LOCK_REV: String(createRevision),
     };
     const code = await io.runProgram(program, { variables }).catch((error: unknown) => {
-      throw new Exit('error', formatExecError(program[0] ?? '', error));
+      throw new ExitError('error', formatExecError(program[0] ?? '', error));
     });
-    if (code !== 0) throw new Exit(code > 0 ? code : killedExitCode, formatExitStatus(code));
+    if (code !== 0) throw new ExitError(code > 0 ? code : killedExitCode, formatExitStatus(code));
   });
 }
 
@@ -46,13 +46,13 @@ export async function runElect(context: Context): Promise<void> {
     return observe(context, name);
   }
   if (isListener) throw badArguments('proposal given but -l is set');
-  await withQueueHead(context, { name, value: proposal, ttlSeconds: 60 }, ({ key }, lease) => {
+  await withLock(context, { name, value: proposal, ttlSeconds: 60 }, ({ key }, lease) => {
     return holdUntilSignal(context, key, lease, 'elect: session expired');
   });
 }
 
 /** Joins the queue of contenders for `name`, waits until it is first, runs `use`, and then leaves the queue. */
-async function withQueueHead(
+async function withLock(
   { caller, io }: Context,
   request: { readonly name: string; readonly value?: string; readonly ttlSeconds: number },
   use: (queueEntry: Awaited<ReturnType<typeof enqueueAndWait>>, lease: Lease) => Promise<void>,
@@ -83,7 +83,7 @@ async function holdUntilSignal(
     if (stopSignal.aborted) resolve();
     else stopSignal.addEventListener('abort', () => resolve(), { once: true });
   });
-  if (!io.signal.aborted) throw new Exit('error', leaseLostMessage);
+  if (!io.signal.aborted) throw new ExitError('error', leaseLostMessage);
 }
 
 /** Prints the leader, which is the first key in the queue, whenever the leader or its value changes. */

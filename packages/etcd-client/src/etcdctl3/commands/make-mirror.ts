@@ -6,7 +6,7 @@ import type { RequestOf } from '../../v3/caller.js';
 import { watchResponses } from '../../v3/watch.js';
 import { toByteString } from '../../command-line/bytes.js';
 import { readTlsOptions } from '../cli/connection-settings.js';
-import { Exit, badArguments } from '../cli/exit.js';
+import { ExitError, badArguments } from '../cli/exit.js';
 import { requireSingleArg } from '../cli/flags.js';
 import type { Context } from '../cli/context.js';
 
@@ -46,7 +46,7 @@ export async function runMakeMirror(context: Context): Promise<void> {
     reportTimer.cancel();
     destinationCaller.close();
   }
-  if (!io.signal.aborted) throw new Exit('error', 'the watch was closed');
+  if (!io.signal.aborted) throw new ExitError('error', 'the watch was closed');
 }
 
 async function mirror(

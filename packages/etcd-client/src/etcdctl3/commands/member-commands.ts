@@ -2,7 +2,7 @@
 import { rpcs } from '@corral/etcd3';
 import type { Member, ResponseHeader } from '@corral/etcd3';
 import { toByteString } from '../../command-line/bytes.js';
-import { Exit, badArguments } from '../cli/exit.js';
+import { ExitError, badArguments } from '../cli/exit.js';
 import type { Context } from '../cli/context.js';
 import { fieldLine, headerFields, messageRenderers, tableRenderers } from '../cli/display.js';
 import { parseMemberId, requireSingleArg } from '../cli/flags.js';
@@ -128,5 +128,5 @@ function parsePeerUrls(text: string): readonly string[] {
   const urls = text.split(',');
   const invalidUrl = urls.find((url) => !/^(https?|unixs?):\/\/./.test(url));
   if (invalidUrl === undefined) return urls;
-  throw new Exit('error', `URL scheme must be http, https, unix, or unixs: ${invalidUrl}`);
+  throw new ExitError('error', `URL scheme must be http, https, unix, or unixs: ${invalidUrl}`);
 }

@@ -8,7 +8,7 @@ import { isEtcd3Failure } from '../../v3/errors.js';
 import { monitoredStream } from '../../v3/monitored-stream.js';
 import { commandFlags } from '../cli/command-table.js';
 import { errorText } from '../../command-line/error-text.js';
-import { Exit } from '../cli/exit.js';
+import { ExitError } from '../cli/exit.js';
 import { requireSingleArg } from '../cli/flags.js';
 import type { Context } from '../cli/context.js';
 import { fieldLine, tableRenderers } from '../cli/display.js';
@@ -27,7 +27,7 @@ export async function runSnapshotSave(context: Context): Promise<void> {
   if (endpoint === undefined || (endpoints.length > 1 && !mayChooseMember)) {
     const names = endpoints.map(({ name }) => name).join(' ');
     const reason = 'snapshot must be requested to one selected node, not multiple';
-    throw new Exit('interrupted', `${reason} [${names}]`);
+    throw new ExitError('interrupted', `${reason} [${names}]`);
   }
   const signal = flags.isGiven('command-timeout')
     ? AbortSignal.any([io.signal, AbortSignal.timeout(flags.duration('command-timeout'))])
@@ -41,7 +41,7 @@ export async function runSnapshotSave(context: Context): Promise<void> {
     await rename(partPath, path);
   } catch (error) {
     await rm(partPath, { force: true });
-    throw new Exit('interrupted', errorText(error));
+    throw new ExitError('interrupted', errorText(error));
   }
   print(`Snapshot saved at ${path}\n`);
 }
@@ -109,10 +109,10 @@ export async function runSnapshotRestore({
   const code = await io
     .runProgram([storeProgram, 'restore', ...options, '--', path], {})
     .catch((error: unknown) => {
-      throw new Exit('error', formatStartError('restore', error));
+      throw new ExitError('error', formatStartError('restore', error));
     });
   // `etcd2 restore` has already printed the error.
-  if (code !== 0) throw new Exit('error');
+  if (code !== 0) throw new ExitError('error');
 }
 
 export function runSnapshotStatus({ args, show }: Context): Promise<void> {
@@ -142,6 +142,6 @@ export function readDatabase<T>(path: string, read: (database: DatabaseReader) =
   } catch (error) {
     const isMissing = systemErrorCode(error) === 'ENOENT';
     const reason = isMissing ? `stat ${path}: no such file or directory` : errorMessage(error);
-    throw new Exit('error', reason);
+    throw new ExitError('error', reason);
   }
 }

@@ -7,7 +7,7 @@ import type { RequestOf, ResponseOf } from '../../v3/caller.js';
 import { fromByteString } from '../../command-line/bytes.js';
 import { inputBytesMax } from '../../command-line/io.js';
 import { commandFlags } from '../cli/command-table.js';
-import { Exit, badArguments } from '../cli/exit.js';
+import { ExitError, badArguments } from '../cli/exit.js';
 import type { Context } from '../cli/context.js';
 import type { Renderers, Display } from '../cli/display.js';
 import { fieldLine, headerFields, messageRenderers } from '../cli/display.js';
@@ -45,7 +45,7 @@ export async function runTxn(context: Context): Promise<void> {
     const items: T[] = [];
     for (;;) {
       const next = await lines.next();
-      if (next.done === true) throw new Exit('invalidInput', 'EOF');
+      if (next.done === true) throw new ExitError('invalidInput', 'EOF');
       lineCount += 1;
       size += next.value.length;
       if (lineCount > linesMax || size > inputBytesMax) {
@@ -84,7 +84,7 @@ export function parseCompare(line: string): Compare {
   const result = operators.indexOf(operator);
   if (result < 0)
     throw invalidInput(`malformed comparison: ${line} (unknown operator ${operator})`);
-  const invalidCompare = (): Exit => invalidInput(`invalid txn compare request: ${line}`);
+  const invalidCompare = (): ExitError => invalidInput(`invalid txn compare request: ${line}`);
   switch (target) {
     case 'ver':
     case 'version':
@@ -123,9 +123,9 @@ function parseOperation(line: string): Operation {
   return { requestRange: rangeRequest(parsed) };
 }
 
-function invalidInput(message: string): Exit {
+function invalidInput(message: string): ExitError {
   // The message quotes the input line, which is a byte string.
-  return new Exit('invalidInput', fromByteString(message));
+  return new ExitError('invalidInput', fromByteString(message));
 }
 
 function txnRenderers(response: ResponseOf<'txn'>, display: Display): Renderers {

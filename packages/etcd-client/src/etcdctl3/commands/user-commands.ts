@@ -21,11 +21,11 @@ import { quote } from '../go-format/go-text.js';
  * are in use. Resolves to undefined if only v2 needed changing.
  */
 function apply<T>(
-  { both }: Context,
+  { bothApis }: Context,
   change: Change,
   request: () => Promise<T>,
 ): Promise<T | undefined> {
-  return both === undefined ? request() : both.change(change, request);
+  return bothApis === undefined ? request() : bothApis.change(change, request);
 }
 
 /** Applies a change whose response carries no data, and prints `successMessage`. */
@@ -49,8 +49,8 @@ async function applyAndReport<Name extends RpcName>(
  * Returns the accounts of both APIs if the output can merge them, which only the simple format can.
  * The other formats print a v3 response.
  */
-function bothAccountsForReading({ both, format }: Context): BothAccounts | undefined {
-  return format === 'simple' ? both : undefined;
+function bothAccountsForReading({ bothApis, format }: Context): BothAccounts | undefined {
+  return format === 'simple' ? bothApis : undefined;
 }
 
 function formatLines(names: readonly string[], indent = ''): string {
@@ -108,9 +108,9 @@ export async function runUserGet(context: Context): Promise<void> {
   const name = requireSingleArg(args, 'user get command requires user name as its argument');
   const formatUser = (roles: readonly string[]): string =>
     toByteString(`User: ${name}\nRoles:${roles.map((role) => ` ${role}`).join('')}\n`);
-  const both = flags.bool('detail') ? undefined : bothAccountsForReading(context);
-  if (both !== undefined) {
-    print(formatUser(await both.rolesOf(name)));
+  const bothApis = flags.bool('detail') ? undefined : bothAccountsForReading(context);
+  if (bothApis !== undefined) {
+    print(formatUser(await bothApis.rolesOf(name)));
     return;
   }
   const response = await caller.call('userGet', { name }, callOptions);
@@ -132,9 +132,9 @@ export async function runUserGet(context: Context): Promise<void> {
 export async function runUserList(context: Context): Promise<void> {
   const { args, caller, callOptions, print, show } = context;
   requireArgCount(args, 0, 'user list command requires no arguments');
-  const both = bothAccountsForReading(context);
-  if (both !== undefined) {
-    print(formatLines(await both.users()));
+  const bothApis = bothAccountsForReading(context);
+  if (bothApis !== undefined) {
+    print(formatLines(await bothApis.users()));
     return;
   }
   const response = await caller.call('userList', {}, callOptions);
@@ -210,8 +210,8 @@ export async function runRoleDelete(context: Context): Promise<void> {
 export async function runRoleGet(context: Context): Promise<void> {
   const usageMessage = 'role get command requires role name as its argument';
   const role = requireSingleArg(context.args, usageMessage);
-  const both = bothAccountsForReading(context);
-  if (both !== undefined) context.print(formatRole(role, await both.permissionsOf(role)));
+  const bothApis = bothAccountsForReading(context);
+  if (bothApis !== undefined) context.print(formatRole(role, await bothApis.permissionsOf(role)));
   else showRole(context, role, await context.caller.call('roleGet', { role }, context.callOptions));
 }
 
@@ -241,9 +241,9 @@ function showRole({ show }: Context, name: string, response: ResponseOf<'roleGet
 export async function runRoleList(context: Context): Promise<void> {
   const { args, caller, callOptions, print, show } = context;
   requireArgCount(args, 0, 'role list command requires no arguments');
-  const both = bothAccountsForReading(context);
-  if (both !== undefined) {
-    print(formatLines(await both.roles()));
+  const bothApis = bothAccountsForReading(context);
+  if (bothApis !== undefined) {
+    print(formatLines(await bothApis.roles()));
     return;
   }
   const response = await caller.call('roleList', {}, callOptions);
@@ -344,7 +344,7 @@ export async function runAuthDisable(context: Context): Promise<void> {
 
 export async function runAuthStatus({
   args,
-  both,
+  bothApis,
   caller,
   callOptions,
   show,
@@ -360,5 +360,5 @@ export async function runAuthStatus({
       fieldLine('AuthRevision', authRevision),
     ...messageRenderers(rpcs.authStatus.response, response),
   });
-  await both?.warnIfAuthStatusDiffers(enabled);
+  await bothApis?.warnIfAuthStatusDiffers(enabled);
 }

@@ -7,7 +7,7 @@ import { Etcd3ApiError } from '../../v3/errors.js';
 import { watchResponses } from '../../v3/watch.js';
 import { toByteString, fromByteString } from '../../command-line/bytes.js';
 import { commandFlags } from '../cli/command-table.js';
-import { Exit, badArguments } from '../cli/exit.js';
+import { ExitError, badArguments } from '../cli/exit.js';
 import type { Context } from '../cli/context.js';
 import type { Renderers, Display } from '../cli/display.js';
 import { headerFields, messageRenderers, keyValueFields } from '../cli/display.js';
@@ -36,7 +36,7 @@ export async function runWatch(context: Context): Promise<void> {
   const spec = parseWatchSpec(context, environmentRange);
   await streamEvents(context, spec);
   if (context.io.signal.aborted) return;
-  throw new Exit('interrupted', 'watch is canceled by the server');
+  throw new ExitError('interrupted', 'watch is canceled by the server');
 }
 
 /**
@@ -73,7 +73,7 @@ async function watchInteractively(
       streamEvents(context, spec, progress).catch(fail);
     }
   }
-  throw new Exit('invalidInput', 'error reading watch request line: EOF');
+  throw new ExitError('invalidInput', 'error reading watch request line: EOF');
 }
 
 function parseWatchSpec(parsed: ParsedArgs, environmentRange: readonly string[]): WatchSpec {
@@ -153,7 +153,7 @@ async function runEventProgram(
   io.stderr(
     `command [${program.map((arg) => JSON.stringify(arg)).join(' ')}] error (${failure})\n`,
   );
-  throw new Exit('error');
+  throw new ExitError('error');
 }
 
 type Event = WatchResponse['events'][number];

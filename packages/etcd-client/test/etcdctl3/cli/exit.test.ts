@@ -4,7 +4,7 @@ import { Flags } from '../../../src/etcdctl3/cli/flags.js';
 
 it('throws an error with exit code 1 for a flag value of the wrong type', () => {
   const flags = new Flags([
-    { name: 'limit', kind: 'int', fallback: '0', usage: 'maximum number of keys' },
+    { name: 'limit', kind: 'int', defaultValue: '0', usage: 'maximum number of keys' },
   ]);
 
   expect(() => flags.set('limit', 'many')).toThrow(

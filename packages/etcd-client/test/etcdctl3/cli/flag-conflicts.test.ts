@@ -1,7 +1,7 @@
 // Tests a flag that is given together with its environment variable.
 import { withMarkerVariables } from '@corral/kit';
 import { expect, it } from 'vitest';
-import { runOursV3 } from '../../support/etcdctl.js';
+import { runCorralV3 } from '../../support/etcdctl.js';
 
 const unreachableUrl = 'http://127.0.0.1:1';
 const getArgs = ['--endpoints', unreachableUrl, '--command-timeout=10ms', 'get', 'a'];
@@ -9,7 +9,7 @@ const conflict = 'conflicting environment variable "ETCDCTL_ENDPOINTS" is shadow
 
 it('rejects a flag whose environment variable is also set, even if it is empty', async () => {
   for (const endpoints of [unreachableUrl, '']) {
-    const { code, stderr } = await runOursV3(getArgs, { endpoints });
+    const { code, stderr } = await runCorralV3(getArgs, { endpoints });
 
     expect(code).toBe(1);
     expect(stderr).toContain(conflict);
@@ -19,13 +19,13 @@ it('rejects a flag whose environment variable is also set, even if it is empty',
 it('lets a flag override an environment variable only if Corral set its value', async () => {
   const environment = withMarkerVariables({ ETCDCTL_ENDPOINTS: 'http://127.0.0.1:2' });
 
-  expect((await runOursV3(getArgs, { environment })).stderr).not.toContain(conflict);
+  expect((await runCorralV3(getArgs, { environment })).stderr).not.toContain(conflict);
   const changed = { ...environment, ETCDCTL_ENDPOINTS: unreachableUrl };
-  expect((await runOursV3(getArgs, { environment: changed })).stderr).toContain(conflict);
+  expect((await runCorralV3(getArgs, { environment: changed })).stderr).toContain(conflict);
 });
 
 it('ignores a flag that conflicts with the environment if the command needs no server', async () => {
-  const { code } = await runOursV3(['version', '--endpoints', unreachableUrl], {
+  const { code } = await runCorralV3(['version', '--endpoints', unreachableUrl], {
     endpoints: unreachableUrl,
   });
 

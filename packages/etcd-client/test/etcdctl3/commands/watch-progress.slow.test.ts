@@ -2,13 +2,13 @@
 import { execFileSync, spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { ourNewerEtcd, startServer } from '../../support/servers.js';
+import { corralEtcd3, startServer } from '../../support/servers.js';
 
 const program = join(import.meta.dirname, '../../../bin/etcdctl.js');
 
 it('prints progress notifications on an idle store without replaying earlier changes', async () => {
   const intervalFlags = ['--watch-progress-notify-interval=100ms'];
-  const server = await startServer(ourNewerEtcd, undefined, intervalFlags);
+  const server = await startServer(corralEtcd3, undefined, intervalFlags);
   onTestFinished(() => server.stop());
   const env = { ETCDCTL_ENDPOINTS: server.clientUrl, ETCDCTL_API: '3' };
   execFileSync(process.execPath, [program, 'put', 'a', 'old'], { env });

@@ -23,7 +23,9 @@ export class Flags {
 
   /** Returns the value or its default, or an empty string if there is neither. */
   text(name: string): string {
-    return this.given(name) ?? this.#definitions.find((flag) => flag.name === name)?.fallback ?? '';
+    return (
+      this.given(name) ?? this.#definitions.find((flag) => flag.name === name)?.defaultValue ?? ''
+    );
   }
 
   number(name: string): number {

@@ -7,7 +7,7 @@ export type Flag = {
   readonly short?: string;
   /** The type of the value. Absent for a boolean flag. */
   readonly value?: 'text' | 'number';
-  readonly fallback?: string;
+  readonly defaultValue?: string;
   readonly usage: string;
 };
 
@@ -25,7 +25,7 @@ export const globalFlags: readonly Flag[] = [
   {
     name: 'endpoint',
     value: 'text',
-    fallback: defaultEndpoint,
+    defaultValue: defaultEndpoint,
     usage: 'address of fleetd, or of etcd with --driver=etcd',
   },
   {
@@ -36,7 +36,7 @@ export const globalFlags: readonly Flag[] = [
   {
     name: 'etcd-key-prefix',
     value: 'text',
-    fallback: '/_coreos.com/fleet/',
+    defaultValue: '/_coreos.com/fleet/',
     usage: 'key prefix of the fleet data in etcd',
   },
   { name: 'ca-file', value: 'text', usage: 'CA certificates for verifying servers (PEM)' },
@@ -45,7 +45,7 @@ export const globalFlags: readonly Flag[] = [
   {
     name: 'request-timeout',
     value: 'number',
-    fallback: '3',
+    defaultValue: '3',
     usage: 'timeout for etcd requests, in seconds',
   },
   {
@@ -53,11 +53,16 @@ export const globalFlags: readonly Flag[] = [
     value: 'text',
     usage: 'connect to fleetd and machines through an SSH tunnel to HOST[:PORT]',
   },
-  { name: 'ssh-username', value: 'text', fallback: 'core', usage: 'SSH user name on the machines' },
+  {
+    name: 'ssh-username',
+    value: 'text',
+    defaultValue: 'core',
+    usage: 'SSH user name on the machines',
+  },
   {
     name: 'ssh-timeout',
     value: 'number',
-    fallback: '10',
+    defaultValue: '10',
     usage: 'timeout for SSH connections, in seconds',
   },
   {
@@ -67,13 +72,13 @@ export const globalFlags: readonly Flag[] = [
   },
   {
     name: 'strict-host-key-checking',
-    fallback: 'true',
+    defaultValue: 'true',
     usage: 'verify SSH host keys',
   },
   { name: 'debug', usage: 'print every request to stderr' },
   { name: 'version', short: 'v', usage: 'print the version' },
   { name: 'help', short: 'h', usage: 'print this help' },
-  { name: 'experimental-api', fallback: 'true', usage: 'deprecated: use --driver' },
+  { name: 'experimental-api', defaultValue: 'true', usage: 'deprecated: use --driver' },
   { name: 'etcd-cafile', value: 'text', usage: 'deprecated: use --ca-file' },
   { name: 'etcd-certfile', value: 'text', usage: 'deprecated: use --cert-file' },
   { name: 'etcd-keyfile', value: 'text', usage: 'deprecated: use --key-file' },
@@ -86,21 +91,26 @@ const replaceFlag: Flag = { name: 'replace', usage: 'replace units whose files h
 const sshPortFlag: Flag = {
   name: 'ssh-port',
   value: 'number',
-  fallback: '22',
+  defaultValue: '22',
   usage: 'SSH port on the machines',
 };
 const blockingFlags: readonly Flag[] = [
   {
     name: 'block-attempts',
     value: 'number',
-    fallback: '0',
+    defaultValue: '0',
     usage: 'wait at most N times 2 seconds; 0 waits indefinitely',
   },
   { name: 'no-block', usage: 'do not wait' },
 ];
 
-function fieldsFlag(available: string, fallback: string): Flag {
-  return { name: 'fields', value: 'text', fallback, usage: `columns to print, from: ${available}` };
+function fieldsFlag(available: string, defaultValue: string): Flag {
+  return {
+    name: 'fields',
+    value: 'text',
+    defaultValue,
+    usage: `columns to print, from: ${available}`,
+  };
 }
 
 const unitArgumentHelp =
@@ -193,7 +203,7 @@ export const commands: Readonly<Record<string, Command>> = {
         name: 'lines',
         short: 'n',
         value: 'number',
-        fallback: '10',
+        defaultValue: '10',
         usage: 'number of log lines to print',
       },
       { name: 'follow', short: 'f', usage: 'keep printing new log lines' },
@@ -201,7 +211,7 @@ export const commands: Readonly<Record<string, Command>> = {
         name: 'output',
         short: 'o',
         value: 'text',
-        fallback: 'short',
+        defaultValue: 'short',
         usage: 'journalctl output format',
       },
       { name: 'sudo', usage: 'read the log as root' },

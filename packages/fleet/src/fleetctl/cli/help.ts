@@ -27,11 +27,14 @@ export function commandHelp(name: string, command: Command): string {
 }
 
 function flagLines(flags: readonly Flag[]): string {
-  const rows = flags.map(({ name, short, value, fallback, usage }) => {
+  const rows = flags.map(({ name, short, value, defaultValue, usage }) => {
     const shortForm = short === undefined ? '    ' : `-${short}, `;
     const placeholders = { text: ' TEXT', number: ' N' };
     const signature = `${shortForm}--${name}${value === undefined ? '' : placeholders[value]}`;
-    return [signature, fallback === undefined ? usage : `${usage} (default ${fallback})`] as const;
+    return [
+      signature,
+      defaultValue === undefined ? usage : `${usage} (default ${defaultValue})`,
+    ] as const;
   });
   return formatHelpColumns('  ', rows);
 }

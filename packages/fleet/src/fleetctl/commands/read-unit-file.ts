@@ -11,12 +11,12 @@ const unitBytesMax = 1024 * 1024;
 export async function readUnitBytes(path: string, signal: AbortSignal): Promise<Buffer> {
   signal.throwIfAborted();
   const done = new AbortController();
-  const interrupted = async (): Promise<never> => {
+  const rejectOnAbort = async (): Promise<never> => {
     await once(signal, 'abort', { signal: done.signal });
     throw signal.reason;
   };
   try {
-    return await Promise.race([readLimited(path, unitBytesMax), interrupted()]);
+    return await Promise.race([readLimited(path, unitBytesMax), rejectOnAbort()]);
   } finally {
     done.abort();
   }

@@ -48,7 +48,7 @@ async function restart(context: Context, unit: UnitView): Promise<boolean> {
     checkers.recordStateBeforeStart(name, (await fleet.states(name))[0]);
     await fleet.setTargetState(name, 'launched');
   } else if (!(await relaunch(context, name, checkers))) return false;
-  if (!flags.isOn('no-block')) return waitForUnits(context, [name], checkers.isStarted);
+  if (!flags.isOn('no-block')) return waitForUnits(context, [name], checkers.checkStarted);
   stdout(`Triggered unit ${name} restart\n`);
   return true;
 }

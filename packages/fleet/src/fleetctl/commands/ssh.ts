@@ -8,7 +8,7 @@ import { toUnitName } from './unit-args.js';
 type MachineLookup = { readonly machine: MachineView } | { readonly reason: string };
 
 export async function run(context: Context): Promise<number> {
-  const { flags, args, stderr, reach } = context;
+  const { flags, args, stderr, reach: machineRunner } = context;
   const lookup = await findTarget(context);
   if ('reason' in lookup) {
     stderr(`Unable to proceed: ${lookup.reason}\n`);
@@ -18,7 +18,7 @@ export async function run(context: Context): Promise<number> {
   const hasTargetFlag = flags.given('machine') !== undefined || flags.given('unit') !== undefined;
   const remoteArgs = hasTargetFlag ? args : args.slice(1);
   const command = remoteArgs[0] === '--' ? remoteArgs.slice(1) : remoteArgs;
-  if (reach !== undefined) return reach.shell(id, command.join(' '));
+  if (machineRunner !== undefined) return machineRunner.shell(id, command.join(' '));
   if (publicIp === '') {
     stderr(`Could not determine address of machine ${id}.\n`);
     return 1;

@@ -34,7 +34,7 @@ export async function run(context: Context): Promise<number> {
     for (const name of changed) stdout(`Triggered unit ${name} ${command}\n`);
     return 0;
   }
-  const checker = command === 'load' ? checkers.isLoaded : checkers.isStarted;
+  const checker = command === 'load' ? checkers.checkLoaded : checkers.checkStarted;
   return (await waitForUnits(context, changed, checker)) ? 0 : 1;
 }
 
@@ -72,7 +72,7 @@ export async function relaunch(
   const { fleet } = context;
   await fleet.setTargetState(name, 'loaded');
   try {
-    return await waitForUnits(context, [name], checkers.isStopped);
+    return await waitForUnits(context, [name], checkers.checkStopped);
   } finally {
     // Relaunch even if the wait was interrupted or timed out, because the unit is meant to run.
     await fleet.setTargetState(name, 'launched');

@@ -3,7 +3,7 @@
 import { isGlobal } from '../../model/views.js';
 import type { UnitView } from '../../model/views.js';
 import type { Context } from '../cli/context.js';
-import type { Report } from '../drivers/fleet.js';
+import type { ReportRequest } from '../drivers/fleet.js';
 import { runningStates } from './unit-checkers.js';
 import { MachineNames } from './machine-names.js';
 import { shellQuote, runSsh } from '../connection/ssh-program.js';
@@ -56,7 +56,7 @@ function checkReportable(
 
 async function printReport(context: Context, unit: string, machineId: string): Promise<number> {
   const { command, flags, fleet, stdout } = context;
-  const request: Report =
+  const request: ReportRequest =
     command === 'status'
       ? { kind: 'status' }
       : { kind: 'log', lines: flags.number('lines'), follow: flags.isOn('follow') };
@@ -71,10 +71,10 @@ async function printReport(context: Context, unit: string, machineId: string): P
 }
 
 async function querySystemd(context: Context, unit: string, machineId: string): Promise<number> {
-  const { command, fleet, reach, runProgram, stderr } = context;
+  const { command, fleet, reach: machineRunner, runProgram, stderr } = context;
   const argv =
     command === 'status' ? ['systemctl', 'status', '-l', unit] : journalctlCommand(context, unit);
-  if (reach !== undefined) return reach.run(machineId, argv);
+  if (machineRunner !== undefined) return machineRunner.run(machineId, argv);
   if (machineId === context.machineId()) return runProgram(argv);
   const address = (await new MachineNames(fleet).find(machineId))?.publicIp ?? '';
   if (address !== '') return runSsh(context, address, argv.map(shellQuote));

@@ -27,7 +27,7 @@ export async function run(context: Context): Promise<number> {
     else changed.push(unit.name);
   }
   const checkers = new UnitCheckers(context);
-  const checker = command === 'stop' ? checkers.isStopped : checkers.isUnloaded;
+  const checker = command === 'stop' ? checkers.checkStopped : checkers.checkUnloaded;
   if (!(await waitUnlessNoBlock(context, changed, checker)) || !isSuccess) return 1;
   const verb = command === 'stop' ? 'stopped' : 'unloaded';
   stderr(`Successfully ${verb} units [${changed.join(' ')}].\n`);
@@ -40,7 +40,8 @@ async function destroy(context: Context, units: readonly UnitView[]): Promise<nu
   let isSuccess = true;
   for (const { name } of units) {
     await fleet.destroyUnit(name);
-    const isGone = flags.isOn('no-block') || (await waitForUnits(context, [name], checkers.isGone));
+    const isGone =
+      flags.isOn('no-block') || (await waitForUnits(context, [name], checkers.checkGone));
     if (isGone) stdout(`Destroyed ${name}\n`);
     else isSuccess = false;
   }

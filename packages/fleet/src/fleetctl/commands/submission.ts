@@ -23,7 +23,7 @@ const replaceableStates: Readonly<Record<string, readonly TargetState[]>> = {
   start: ['inactive', 'loaded', 'launched'],
 };
 
-type Plan = {
+type SubmissionPlan = {
   readonly name: string;
   /** The unit as the cluster has it, if it exists. */
   readonly existing: UnitView | undefined;
@@ -37,7 +37,7 @@ type Plan = {
  */
 export async function submitUnits(context: Context): Promise<readonly string[] | undefined> {
   const { command, fleet, signal, stdout, stderr } = context;
-  const plans = new Map<string, Plan>();
+  const plans = new Map<string, SubmissionPlan>();
   const problems: string[] = [];
   for (const arg of context.args) {
     const plan = await planUnit(context, arg);
@@ -55,16 +55,16 @@ export async function submitUnits(context: Context): Promise<readonly string[] |
       const warning = `unrecognized requirement in [X-Fleet] section: ${JSON.stringify(option)}`;
       stderr(`WARNING: Unit ${name}: ${warning}\n`);
     }
-    const isStarted = command === 'start' && existing?.targetState === 'launched';
-    const targetState = isStarted ? 'launched' : 'inactive';
+    const isReplacingLaunchedUnit = command === 'start' && existing?.targetState === 'launched';
+    const targetState = isReplacingLaunchedUnit ? 'launched' : 'inactive';
     await fleet.createUnit({ name, options: file.options, targetState });
-    stdout(`Unit ${name} ${isStarted ? 'replaced' : 'inactive'}\n`);
+    stdout(`Unit ${name} ${isReplacingLaunchedUnit ? 'replaced' : 'inactive'}\n`);
   }
   return [...plans.keys()];
 }
 
 /** Decides what to upload for one argument. Returns an error message if the argument or its file is invalid. */
-async function planUnit(context: Context, arg: string): Promise<Plan | string> {
+async function planUnit(context: Context, arg: string): Promise<SubmissionPlan | string> {
   const name = toUnitName(arg);
   const nameProblem = unitNameProblem(name);
   if (nameProblem !== undefined)
@@ -85,9 +85,9 @@ async function planExisting(
   { command, flags, signal, stdout, stderr }: Context,
   arg: string,
   existing: UnitView,
-): Promise<Plan | string> {
+): Promise<SubmissionPlan | string> {
   const { name } = existing;
-  const keepPlan: Plan = { name, existing, file: undefined };
+  const keepPlan: SubmissionPlan = { name, existing, file: undefined };
   const local = await findFile(arg, signal);
   if (!flags.isOn('replace')) {
     if (typeof local === 'string') stderr(`WARNING: ${local}. Unit ${name} is left unchanged\n`);

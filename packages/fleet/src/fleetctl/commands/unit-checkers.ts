@@ -5,7 +5,7 @@ import type { UnitState } from '../../model/snapshot.js';
 import type { UnitView } from '../../model/views.js';
 import type { Context } from '../cli/context.js';
 import { MachineNames } from './machine-names.js';
-import { done } from './wait-for-units.js';
+import { doneVerdict } from './wait-for-units.js';
 import type { UnitChecker, UnitObservation, Verdict } from './wait-for-units.js';
 
 /**
@@ -42,7 +42,7 @@ export class UnitCheckers {
     this.#stateBeforeStart.set(name, state?.activeState);
   }
 
-  readonly isStarted: UnitChecker = async (name, observation) => {
+  readonly checkStarted: UnitChecker = async (name, observation) => {
     const { unit } = observation;
     if (unit === undefined) return destroyedVerdict;
     if (unit.targetState !== 'launched')
@@ -52,58 +52,59 @@ export class UnitCheckers {
     const state = findCurrentState(observation);
     const timeInStateMs = this.#timeInStateMs(name, state?.activeState ?? '');
     const machine = await this.#describeMachine(unit);
-    if (state === undefined) return waiting(`has no state on ${machine} yet`);
+    if (state === undefined) return waitingVerdict(`has no state on ${machine} yet`);
     const { activeState, subState, loadState, hash } = state;
     const stateText = `${activeState} (${subState})`;
     if (hash !== '' && hash !== unit.file.hash)
-      return waiting(`still has its old unit file on ${machine}`);
-    if (runningStates.includes(activeState) && loadState === 'loaded') return done;
-    if (transitionalStates.includes(activeState)) return waiting(`is ${stateText} on ${machine}`);
+      return waitingVerdict(`still has its old unit file on ${machine}`);
+    if (runningStates.includes(activeState) && loadState === 'loaded') return doneVerdict;
+    if (transitionalStates.includes(activeState))
+      return waitingVerdict(`is ${stateText} on ${machine}`);
     const isNewFailure = activeState === 'failed' && this.#stateBeforeStart.get(name) !== 'failed';
     if (!isNewFailure && timeInStateMs < settleTimeMs)
-      return waiting(`is still ${stateText} on ${machine}`);
-    if (isOneshot(unit) && activeState === 'inactive' && loadState === 'loaded') return done;
+      return waitingVerdict(`is still ${stateText} on ${machine}`);
+    if (isOneshot(unit) && activeState === 'inactive' && loadState === 'loaded') return doneVerdict;
     const problem = loadState === 'loaded' ? `is ${stateText}` : `cannot be loaded (${loadState})`;
     return { kind: 'failed', reason: `${problem} on ${machine}. See fleetctl status ${name}` };
   };
 
   /** Checks that the unit is no longer running. It stays loaded on its machine. */
-  readonly isStopped: UnitChecker = async (name, observation) => {
+  readonly checkStopped: UnitChecker = async (name, observation) => {
     const { unit } = observation;
     if (unit === undefined) return destroyedVerdict;
     const state = findCurrentState(observation);
     const machine = await this.#describeMachine(unit);
-    if (unit.currentState === 'launched') return waiting(`is still launched on ${machine}`);
+    if (unit.currentState === 'launched') return waitingVerdict(`is still launched on ${machine}`);
     if (
       state !== undefined &&
       [...runningStates, ...transitionalStates].includes(state.activeState)
     ) {
-      return waiting(`is ${state.activeState} (${state.subState}) on ${machine}`);
+      return waitingVerdict(`is ${state.activeState} (${state.subState}) on ${machine}`);
     }
     this.recordStateBeforeStart(name, state);
     await this.#printState(unit);
-    return done;
+    return doneVerdict;
   };
 
-  readonly isLoaded: UnitChecker = async (name, observation) => {
+  readonly checkLoaded: UnitChecker = async (name, observation) => {
     const { unit } = observation;
     if (unit?.currentState === 'inactive') return this.#unplacedVerdict(unit);
-    return this.isStopped(name, observation);
+    return this.checkStopped(name, observation);
   };
 
-  readonly isUnloaded: UnitChecker = async (_name, { unit }) => {
+  readonly checkUnloaded: UnitChecker = async (_name, { unit }) => {
     if (unit === undefined) return destroyedVerdict;
     if (unit.currentState !== 'inactive')
-      return waiting(`is still on ${await this.#describeMachine(unit)}`);
+      return waitingVerdict(`is still on ${await this.#describeMachine(unit)}`);
     await this.#printState(unit);
-    return done;
+    return doneVerdict;
   };
 
   /** Checks that no machine still reports a state for a destroyed unit. */
-  readonly isGone: UnitChecker = async (_name, { states }) => {
+  readonly checkGone: UnitChecker = async (_name, { states }) => {
     const [state] = states;
-    if (state === undefined) return done;
-    return waiting(`is still on ${await this.#names.format(state.machineId)}`);
+    if (state === undefined) return doneVerdict;
+    return waitingVerdict(`is still on ${await this.#names.format(state.machineId)}`);
   };
 
   #timeInStateMs(name: string, state: string): number {
@@ -116,11 +117,11 @@ export class UnitCheckers {
   async #unplacedVerdict({ name, machineId }: UnitView): Promise<Verdict> {
     if (machineId === undefined) {
       const reason = (await this.#fleet.explain(name))?.summary;
-      return waiting(
+      return waitingVerdict(
         `has no machine: ${reason ?? 'no machine matches, or no fleetd is scheduling units'}`,
       );
     }
-    return waiting(`has not been loaded by ${await this.#names.format(machineId)} yet`);
+    return waitingVerdict(`has not been loaded by ${await this.#names.format(machineId)} yet`);
   }
 
   async #printState(unit: UnitView): Promise<void> {
@@ -138,7 +139,7 @@ export class UnitCheckers {
 
 const destroyedVerdict: Verdict = { kind: 'failed', reason: 'was destroyed in the meantime' };
 
-function waiting(reason: string): Verdict {
+function waitingVerdict(reason: string): Verdict {
   return { kind: 'waiting', reason };
 }
 

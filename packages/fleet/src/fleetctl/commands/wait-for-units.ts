@@ -21,7 +21,7 @@ export type UnitChecker = (
   observation: UnitObservation,
 ) => Promise<Verdict> | Verdict;
 
-export const done: Verdict = { kind: 'done' };
+export const doneVerdict: Verdict = { kind: 'done' };
 
 const pollIntervalMs = 250;
 /** The duration of one attempt, as counted by --block-attempts. */

@@ -14,8 +14,8 @@ export function runSsh(
   ...sshArgs: readonly [remoteArgs: readonly string[], options?: readonly string[]]
 ): Promise<number> {
   const dial = environment[dialVariable];
-  const sharesMachine = host === parseNodeAddress(dial) || createDialMap(dial)(host) !== host;
-  if (!sharesMachine) return runProgram(sshCommand(flags, host, ...sshArgs));
+  const isProcessNode = host === parseNodeAddress(dial) || createDialMap(dial)(host) !== host;
+  if (!isProcessNode) return runProgram(sshCommand(flags, host, ...sshArgs));
   const reason = 'process nodes have no sshd';
   stderr(
     `${reason}, so ssh to ${host} would reach the host instead. Use corral shell or corral exec\n`,

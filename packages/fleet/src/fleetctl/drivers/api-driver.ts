@@ -14,7 +14,7 @@ import type { NewUnit } from '../../registry/registry.js';
 import type { StartRequest, TargetState, UnitState } from '../../model/snapshot.js';
 import type { MachineView, UnitView } from '../../model/views.js';
 import type { BufferedResponse, ApiRequests } from '../../api/requests.js';
-import type { Fleet, Report } from './fleet.js';
+import type { Fleet, ReportRequest } from './fleet.js';
 
 export type ApiDriverEvents = {
   /** Called once, for the first response with stale data. `age` is in seconds. */
@@ -41,7 +41,7 @@ export class ApiDriver implements Fleet {
 
   async unit(name: string): Promise<UnitView | undefined> {
     const response = await this.#requests.exchange('GET', unitPath(name));
-    return isMissing(response) ? undefined : this.#read(response, unitFromJson);
+    return isMissing(response) ? undefined : this.#parseResponse(response, unitFromJson);
   }
 
   /**
@@ -59,7 +59,7 @@ export class ApiDriver implements Fleet {
 
   async createUnit({ name, options, targetState: desiredState }: NewUnit): Promise<void> {
     const body = { desiredState, name, options };
-    this.#check(await this.#requests.exchange('PUT', unitPath(name), body));
+    this.#throwIfError(await this.#requests.exchange('PUT', unitPath(name), body));
   }
 
   async setTargetState(name: string, desiredState: TargetState): Promise<boolean> {
@@ -67,32 +67,32 @@ export class ApiDriver implements Fleet {
     // For an unknown unit, fleet takes this request as an attempt to create a unit without
     // contents, and responds with 409.
     if (isMissing(response) || response.status === 409) return false;
-    this.#check(response);
+    this.#throwIfError(response);
     return true;
   }
 
   async requestStart(name: string, command: StartRequest['command']): Promise<boolean> {
     const response = await this.#requests.exchange('POST', extensionPath(name, command));
     if (isUnknownPath(response)) return false;
-    this.#check(response);
+    this.#throwIfError(response);
     return true;
   }
 
   async destroyUnit(name: string): Promise<boolean> {
     const response = await this.#requests.exchange('DELETE', unitPath(name));
     if (isMissing(response)) return false;
-    this.#check(response);
+    this.#throwIfError(response);
     return true;
   }
 
   async explain(name: string): Promise<Explanation | undefined> {
     const response = await this.#requests.exchange('GET', extensionPath(name, 'explain'));
-    return response.status === 404 ? undefined : this.#read(response, explanationFromJson);
+    return response.status === 404 ? undefined : this.#parseResponse(response, explanationFromJson);
   }
 
   async report(
     { unit, machineId }: UnitLocation,
-    report: Report,
+    report: ReportRequest,
   ): Promise<AsyncIterable<string> | undefined> {
     const query = new URLSearchParams({ machineID: machineId });
     if (report.kind === 'log') {
@@ -103,7 +103,7 @@ export class ApiDriver implements Fleet {
     const stream = await this.#requests.open('GET', path, { signal: this.#signal });
     if (stream.statusCode === 200) return stream.setEncoding('utf8') as AsyncIterable<string>;
     const response = { status: stream.statusCode ?? 0, age: undefined, body: await text(stream) };
-    if (!isUnknownPath(response)) this.#check(response);
+    if (!isUnknownPath(response)) this.#throwIfError(response);
     return undefined;
   }
 
@@ -124,7 +124,7 @@ export class ApiDriver implements Fleet {
       const query = new URLSearchParams(filter);
       if (typeof token === 'string') query.set('nextPageToken', token);
       const path = `/fleet/v1/${resource}${query.size === 0 ? '' : `?${query.toString()}`}`;
-      const page = this.#read(await this.#requests.exchange('GET', path), asObject);
+      const page = this.#parseResponse(await this.#requests.exchange('GET', path), asObject);
       const pageItems: unknown = page[field] ?? [];
       if (Array.isArray(pageItems))
         items.push(...pageItems.flatMap((item) => readItem(item) ?? []));
@@ -133,8 +133,8 @@ export class ApiDriver implements Fleet {
     return items;
   }
 
-  #read<T>(response: BufferedResponse, readJson: (json: unknown) => T | undefined): T {
-    this.#check(response);
+  #parseResponse<T>(response: BufferedResponse, readJson: (json: unknown) => T | undefined): T {
+    this.#throwIfError(response);
     if (response.age !== undefined && !this.#hasReportedStale) {
       this.#hasReportedStale = true;
       this.#events.onStale(response.age);
@@ -144,7 +144,7 @@ export class ApiDriver implements Fleet {
     throw this.#apiError(`${response.status} with ${JSON.stringify(response.body.slice(0, 200))}`);
   }
 
-  #check(response: BufferedResponse): void {
+  #throwIfError(response: BufferedResponse): void {
     if (response.status < 300) return;
     const { status, body } = response;
     const message = parseErrorMessage(response);

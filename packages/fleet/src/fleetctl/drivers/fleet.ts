@@ -30,10 +30,10 @@ export interface Fleet {
    * Streams a unit's status or log from its machine. Resolves to undefined if the cluster does not
    * support this request.
    */
-  report(location: UnitLocation, report: Report): Promise<AsyncIterable<string> | undefined>;
+  report(location: UnitLocation, report: ReportRequest): Promise<AsyncIterable<string> | undefined>;
   close(): void;
 }
 
-export type Report =
+export type ReportRequest =
   | { readonly kind: 'status' }
   | { readonly kind: 'log'; readonly lines: number; readonly follow: boolean };

@@ -64,7 +64,7 @@ export class CallMetrics {
   }
 
   /** The number of calls in progress. */
-  get open(): number {
+  get activeCount(): number {
     return this.#started.sum - this.#handled.sum;
   }
 

@@ -95,7 +95,7 @@ export function createGateway(
       }
       const message = readJson(rpc.request, await readBody(request, bytesMax));
       const bytes = rpc.request.encode(message);
-      if (bytes.length > bytesMax) throw tooLarge(bytes.length, bytesMax);
+      if (bytes.length > bytesMax) throw tooLargeError(bytes.length, bytesMax);
       const caller = toCaller(request);
       const result = admission.call(name, unary, message, bytes, caller);
       onClientGone(request, response, () => {
@@ -149,7 +149,7 @@ async function readBody(request: IncomingMessage, bytesMax: number): Promise<Buf
   for await (const chunk of request as AsyncIterable<Buffer>) {
     bytes += chunk.length;
     if (bytes > bytesMax * jsonOverheadFactor) {
-      throw tooLarge(Number(request.headers['content-length'] ?? bytes), bytesMax);
+      throw tooLargeError(Number(request.headers['content-length'] ?? bytes), bytesMax);
     }
     chunks.push(chunk);
   }
@@ -160,7 +160,7 @@ async function readBody(request: IncomingMessage, bytesMax: number): Promise<Buf
  * Builds gRPC's error for an oversized message. If the body was not parsed, `size` is the JSON
  * size, because the protobuf size is unknown.
  */
-function tooLarge(size: number, bytesMax: number): GrpcError {
+function tooLargeError(size: number, bytesMax: number): GrpcError {
   const message = `grpc: received message larger than max (${size} vs. ${bytesMax})`;
   return new GrpcError(grpcStatus.resourceExhausted, message);
 }
@@ -220,7 +220,7 @@ function serveStream(
       const completeMessages = parser.push(chunk);
       partialMessageBytes = completeMessages.length > 0 ? 0 : partialMessageBytes + chunk.length;
       if (partialMessageBytes > bytesMax * jsonOverheadFactor)
-        throw tooLarge(partialMessageBytes, bytesMax);
+        throw tooLargeError(partialMessageBytes, bytesMax);
       for (const message of completeMessages) stream.receive(message);
     });
   });

@@ -25,7 +25,7 @@ function isKnownService(request: Buffer): boolean {
  * Creates the methods of the health service. `register` adds a Watch stream to those that are ended
  * on shutdown, and returns a function that removes it.
  */
-export function healthMethods(join: Watches['register']): Map<string, Method> {
+export function healthMethods(register: Watches['register']): Map<string, Method> {
   return new Map<string, Method>([
     [
       '/grpc.health.v1.Health/Check',
@@ -54,7 +54,7 @@ export function healthMethods(join: Watches['register']): Map<string, Method> {
               checkResponse.encode({ status: isKnownService(request) ? serving : serviceUnknown }),
             );
           };
-          call.onCancel = join({ fail: ({ code, message }) => call.fail(code, message) });
+          call.onCancel = register({ fail: ({ code, message }) => call.fail(code, message) });
         },
       },
     ],

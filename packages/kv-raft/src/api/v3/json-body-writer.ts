@@ -71,9 +71,9 @@ export class JsonBodyWriter {
       sendText(response, 200, headers, writeJson(type, message));
       return;
     }
-    const measure = type.encodeInParts(message);
-    const measured = measure === undefined ? undefined : await this.#scheduler.run(measure);
-    const sizeError = checkSendLength(measured?.length ?? 0);
+    const encodeSteps = type.encodeInParts(message);
+    const encoded = encodeSteps === undefined ? undefined : await this.#scheduler.run(encodeSteps);
+    const sizeError = checkSendLength(encoded?.length ?? 0);
     if (sizeError !== undefined) throw sizeError;
     writeOkHead(response);
     await this.#write(response, chunks);

@@ -59,9 +59,9 @@ export class JsonStream implements StreamClient<object> {
   }
 
   /** Calls `finish` after the queued messages are sent, unless the response has ended by then. */
-  #end(run: () => void): void {
+  #end(finish: () => void): void {
     this.#outbox.end(() => {
-      if (!this.#response.writableEnded) run();
+      if (!this.#response.writableEnded) finish();
     });
   }
 }

@@ -53,9 +53,9 @@ export class Outbox<Message> {
    * Calls `callback` once all queued messages are sent. If a callback is already waiting, the new
    * one is ignored.
    */
-  end(end: () => void): void {
-    if (this.#isBusy) this.#onEnd ??= end;
-    else end();
+  end(callback: () => void): void {
+    if (this.#isBusy) this.#onEnd ??= callback;
+    else callback();
   }
 
   #flushQueue(canContinue: boolean): void {

@@ -24,7 +24,7 @@ export function renderStoreMetrics(member: V3Member, watches: WatchStats): strin
     etcd_debugging_mvcc_pending_events_total: watches.pendingEvents,
     etcd_debugging_mvcc_total_put_size_in_bytes: store.putBytes,
     etcd_debugging_auth_revision: machine.auth.revision,
-    etcd_disk_defrag_inflight: times.defragmenting > 0 ? 1 : 0,
+    etcd_disk_defrag_inflight: times.activeDefragmentations > 0 ? 1 : 0,
   };
   const counters: Readonly<Record<string, number>> = {
     ...withDebuggingAlias('put_total', counts.puts),

@@ -184,7 +184,7 @@ export class V3Api implements V3Service {
 
   /** The number of open connections plus unfinished calls. */
   get pending(): number {
-    return this.#connections.size + this.#metrics.open;
+    return this.#connections.size + this.#metrics.activeCount;
   }
 
   retire(): void {

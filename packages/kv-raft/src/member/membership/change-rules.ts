@@ -21,7 +21,7 @@ export type MembersView = Pick<Members, 'get' | 'list' | 'removed'>;
 /** Provides the last log index and each peer's replication progress. */
 export type LogProgress = { status(): Pick<Status, 'progress' | 'lastIndex'> };
 
-const defaultLearnersMax = 1;
+const etcdDefaultLearnersMax = 1;
 /** The fraction of the leader's log that a learner must have before it can be promoted. */
 const learnerReadyRatio = 0.9;
 /** How long a member must be connected to count as healthy (`HealthInterval` in etcd 3.6). */
@@ -31,7 +31,7 @@ const healthIntervalMs = 5_000;
 export function validateChange(
   { id, kind, peerUrls }: RequestedChange,
   members: MembersView,
-  learnersMax = defaultLearnersMax,
+  learnersMax = etcdDefaultLearnersMax,
 ): MemberRejection | undefined {
   if (members.removed.has(id)) return { kind: 'removed' };
   const existing = members.get(id);

@@ -31,7 +31,7 @@ export class ForwardedChanges {
 
   onRequest(from: NodeId, { requestId, change }: HostMessage & { kind: 'proposeChange' }): void {
     const { changes, transport } = this.#options;
-    const request = readChangeRequest(JSON.parse(Buffer.from(change).toString('utf8')));
+    const request = parseChangeRequest(JSON.parse(Buffer.from(change).toString('utf8')));
     changes.enqueue(request, (rejection) => {
       const error = { code: rejection.kind, message: JSON.stringify(rejection) };
       transport.sendHost(from, { kind: 'changeAnswer', requestId, error });
@@ -45,7 +45,7 @@ export class ForwardedChanges {
 }
 
 /** Validates a change request from a peer, and throws if it is malformed. */
-function readChangeRequest(parsed: unknown): ChangeRequest {
+function parseChangeRequest(parsed: unknown): ChangeRequest {
   const { kind, id, peerUrls, session, sequence } = (parsed ?? {}) as Partial<ChangeRequest>;
   const hasKind = kind !== undefined && changeKinds.includes(kind);
   const hasMemberId = typeof id === 'string' && /^[0-9a-f]{1,16}$/.test(id);

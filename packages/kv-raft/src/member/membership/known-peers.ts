@@ -24,8 +24,8 @@ export type KnownPeersOptions = {
 export class KnownPeers {
   readonly #options: KnownPeersOptions;
   /** Members that have published their URLs in the log, whether or not that entry has been applied. */
-  readonly #publishing = new Set<NodeId>();
-  readonly #leaving = new Map<NodeId, Timer>();
+  readonly #publishers = new Set<NodeId>();
+  readonly #lingerTimers = new Map<NodeId, Timer>();
 
   constructor(options: KnownPeersOptions) {
     this.#options = options;
@@ -37,12 +37,12 @@ export class KnownPeers {
    * leader, and a member that lost its data must not vote in that election.
    */
   scanEntries(entries: readonly Entry[]): boolean {
-    const sizeBefore = this.#publishing.size;
+    const sizeBefore = this.#publishers.size;
     for (const entry of entries) {
       const id = findPublisher(entry);
-      if (id !== undefined) this.#publishing.add(id);
+      if (id !== undefined) this.#publishers.add(id);
     }
-    return this.#publishing.size > sizeBefore;
+    return this.#publishers.size > sizeBefore;
   }
 
   /** Returns all peers, excluding this member. */
@@ -55,13 +55,13 @@ export class KnownPeers {
     const peers = [...members.list(), ...(isSelfInLog ? [] : seeds)];
     const peersById = new Map(
       peers.map(({ id, peerUrls }) => {
-        const hasStarted = members.capabilitiesOf(id) !== undefined || this.#publishing.has(id);
+        const hasStarted = members.capabilitiesOf(id) !== undefined || this.#publishers.has(id);
         return [id, { id, peerUrls, hasStarted }];
       }),
     );
     peersById.delete(self);
     // Removed members get no URLs, so that they are not dialed again.
-    const leaving = [...this.#leaving.keys()].map((id) => ({ id, peerUrls: [] }));
+    const leaving = [...this.#lingerTimers.keys()].map((id) => ({ id, peerUrls: [] }));
     return [...peersById.values(), ...leaving];
   }
 
@@ -72,15 +72,15 @@ export class KnownPeers {
   onMemberRemoved(member: NodeId): void {
     const { clock, lingerMs, onLingerExpired } = this.#options;
     const timer = clock.setTimer(lingerMs, () => {
-      this.#leaving.delete(member);
+      this.#lingerTimers.delete(member);
       onLingerExpired();
     });
-    this.#leaving.set(member, timer);
+    this.#lingerTimers.set(member, timer);
   }
 
   close(): void {
-    for (const timer of this.#leaving.values()) timer.cancel();
-    this.#leaving.clear();
+    for (const timer of this.#lingerTimers.values()) timer.cancel();
+    this.#lingerTimers.clear();
   }
 }
 

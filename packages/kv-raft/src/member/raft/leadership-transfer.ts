@@ -20,16 +20,17 @@ export async function transferLeadership(options: {
    * When each peer connected. If set, the target is the longest-connected peer, as in etcd.
    * Otherwise it is the peer with the most complete log.
    */
-  readonly upSince?: ReadonlyMap<NodeId, number> | undefined;
+  readonly connectedSince?: ReadonlyMap<NodeId, number> | undefined;
 }): Promise<void> {
-  const { core, transport, upSince } = options;
-  const rank = (id: NodeId, match: number): number => upSince?.get(id) ?? -match;
-  const best = [...core.status().progress]
+  const { core, transport, connectedSince } = options;
+  const rank = (id: NodeId, match: number): number => connectedSince?.get(id) ?? -match;
+  const target = [...core.status().progress]
     .filter(([id]) => core.voters.has(id) && transport.connected(id))
     .sort(
       ([a, progressA], [b, progressB]) => rank(a, progressA.match) - rank(b, progressB.match),
     )[0];
-  if (core.role === 'leader' && best !== undefined) await transferLeadershipTo(best[0], options);
+  if (core.role === 'leader' && target !== undefined)
+    await transferLeadershipTo(target[0], options);
 }
 
 /**

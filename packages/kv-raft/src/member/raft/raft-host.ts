@@ -78,10 +78,10 @@ const applyBudgetBytes = 256 * 1024;
 export class RaftHost {
   readonly #options: RaftHostOptions;
   readonly #saves: SaveQueue;
-  #scheduled = false;
-  #closed = false;
+  #isScheduled = false;
+  #isClosed = false;
   /** Replaced if a newer snapshot arrives during the restore. */
-  #restoring: SnapshotMeta | undefined;
+  #snapshotBeingRestored: SnapshotMeta | undefined;
   /** Committed entries, which wait here while a snapshot is being restored or a long command is running. */
   readonly #toApply: (readonly Entry[])[] = [];
   /** The index of the last committed membership change. */
@@ -111,13 +111,14 @@ export class RaftHost {
    */
   get hasStaleMembership(): boolean {
     return (
-      this.#restoring !== undefined || this.#lastChangeIndex > this.#options.applier.appliedIndex
+      this.#snapshotBeingRestored !== undefined ||
+      this.#lastChangeIndex > this.#options.applier.appliedIndex
     );
   }
 
   /** Whether a snapshot from the leader is being restored. */
   get isRestoring(): boolean {
-    return this.#restoring !== undefined;
+    return this.#snapshotBeingRestored !== undefined;
   }
 
   /** Whether a disk write is in flight. The loop runs again when it completes. */
@@ -126,7 +127,7 @@ export class RaftHost {
   }
 
   get isClosed(): boolean {
-    return this.#closed;
+    return this.#isClosed;
   }
 
   /** Applies what was committed before the last stop, then starts ticking. */
@@ -142,10 +143,10 @@ export class RaftHost {
 
   /** Schedules one run of the loop at the end of this event-loop iteration. */
   schedule(): void {
-    if (this.#scheduled) return;
-    this.#scheduled = true;
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
     this.#options.defer(() => {
-      this.#scheduled = false;
+      this.#isScheduled = false;
       this.#runIteration();
     });
   }
@@ -172,7 +173,7 @@ export class RaftHost {
 
   /** Stops the loop. To wait for in-flight saves, close the storage. */
   close(): void {
-    this.#closed = true;
+    this.#isClosed = true;
     this.#tickTimer?.cancel();
     this.#wakeTimer?.cancel();
   }
@@ -236,7 +237,7 @@ export class RaftHost {
   #apply(): void {
     const { applier, listener } = this.#options;
     let remainingBytes = this.#applyBudget;
-    while (this.#restoring === undefined) {
+    while (this.#snapshotBeingRestored === undefined) {
       const [committed] = this.#toApply;
       if (committed === undefined) return;
       // Skip the entries that a restored snapshot already covers.
@@ -297,7 +298,7 @@ export class RaftHost {
   }
 
   #restore(meta: SnapshotMeta): void {
-    this.#restoring = meta;
+    this.#snapshotBeingRestored = meta;
     void this.#readAndRestore(meta).catch((error: unknown) => this.#fail(error));
   }
 
@@ -308,7 +309,7 @@ export class RaftHost {
     const bytes = chunks.reduce((sum, { length }) => sum + length, 0);
     // Abandon this restore if a newer snapshot arrives, because the queued entries then belong
     // after the newer one.
-    const isObsolete = (): boolean => this.#closed || this.#restoring !== meta;
+    const isObsolete = (): boolean => this.#isClosed || this.#snapshotBeingRestored !== meta;
     if (isObsolete()) return;
     const steps = applier.restoreInParts(meta, chunks);
     while (steps.next().done !== true) {
@@ -317,7 +318,7 @@ export class RaftHost {
     }
     snapshotter.onInstalled(meta.index, bytes);
     logger.info('restored snapshot of the leader', { index: meta.index, term: meta.term });
-    this.#restoring = undefined;
+    this.#snapshotBeingRestored = undefined;
     listener.onRestored();
     if (!this.#isApplyScheduled) this.#apply();
     listener.onApplied();
@@ -326,7 +327,7 @@ export class RaftHost {
 
   /** Runs the callback unless the host is closed, and treats any exception as fatal. */
   #guard(run: () => void): void {
-    if (this.#closed) return;
+    if (this.#isClosed) return;
     try {
       run();
     } catch (error) {
@@ -335,7 +336,7 @@ export class RaftHost {
   }
 
   #fail(error: unknown): void {
-    if (this.#closed) return;
+    if (this.#isClosed) return;
     this.close();
     this.#options.logger.error('the server cannot continue', { error: errorMessage(error) });
     this.#options.listener.onFatal(error);

@@ -10,7 +10,7 @@ const windowSize = 200;
 /** Samples older than this do not count toward the current rate. */
 const windowMs = 10_000;
 /** The minimum latency that etcd reports for a follower that has not replied yet: 2^63 - 1 nanoseconds. */
-const noMinimumYet = 9_223_372_036_854_776_000;
+const unsetMinimumLatency = 9_223_372_036_854_776_000;
 
 /** The leader's heartbeat interval, and the metric that counts late heartbeats. */
 type HeartbeatOptions = {
@@ -140,9 +140,9 @@ class FollowerLatency {
   #sumOfSquares = 0;
   #minimum = Infinity;
   #maximum = 0;
-  #samples = 0;
-  #success = 0;
-  #fail = 0;
+  #sampleCount = 0;
+  #successCount = 0;
+  #failureCount = 0;
 
   recordSend(index: number, now: number): void {
     if (this.#sentIndex !== 0) return;
@@ -151,7 +151,7 @@ class FollowerLatency {
   }
 
   recordSuccess(index: number, now: number): void {
-    this.#success += 1;
+    this.#successCount += 1;
     if (this.#sentIndex === 0 || index < this.#sentIndex) return;
     this.#sentIndex = 0;
     this.#current = now - this.#sentAt;
@@ -159,27 +159,28 @@ class FollowerLatency {
     this.#sumOfSquares += this.#current * this.#current;
     this.#minimum = Math.min(this.#minimum, this.#current);
     this.#maximum = Math.max(this.#maximum, this.#current);
-    this.#samples += 1;
+    this.#sampleCount += 1;
   }
 
   recordFailure(): void {
-    this.#fail += 1;
+    this.#failureCount += 1;
     this.#sentIndex = 0;
   }
 
   toStats(id: string): FollowerStats {
-    const average = this.#samples === 0 ? 0 : this.#sum / this.#samples;
-    const variance = this.#samples === 0 ? 0 : this.#sumOfSquares / this.#samples - average ** 2;
+    const average = this.#sampleCount === 0 ? 0 : this.#sum / this.#sampleCount;
+    const variance =
+      this.#sampleCount === 0 ? 0 : this.#sumOfSquares / this.#sampleCount - average ** 2;
     return {
       id,
       latency: {
         current: this.#current,
         average,
         standardDeviation: Math.sqrt(Math.max(0, variance)),
-        minimum: this.#samples === 0 ? noMinimumYet : this.#minimum,
+        minimum: this.#sampleCount === 0 ? unsetMinimumLatency : this.#minimum,
         maximum: this.#maximum,
       },
-      counts: { fail: this.#fail, success: this.#success },
+      counts: { fail: this.#failureCount, success: this.#successCount },
     };
   }
 }

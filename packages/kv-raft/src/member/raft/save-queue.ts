@@ -8,14 +8,14 @@ import type { SaveBatch, Storage } from '../../disk/storage.js';
 type Batch = {
   readonly runs: (readonly Entry[])[];
   installed: SaveBatch['installed'];
-  lastNumber: number;
+  lastReadyNumber: number;
   readonly messages: Message[];
 };
 
 export type SaveQueueOptions = {
   readonly storage: Pick<Storage, 'save'>;
   /** Called when every `Ready` up to the given number is durable. Their `messages` may now be sent. */
-  readonly onSaved: (number: number, messages: readonly Message[]) => void;
+  readonly onSaved: (readyNumber: number, messages: readonly Message[]) => void;
   readonly onFailure: (error: unknown) => void;
 };
 
@@ -73,7 +73,7 @@ export class SaveQueue {
     const { storage, onSaved, onFailure } = this.#options;
     storage.save({ runs, hardState, installed }).then(() => {
       this.#inFlight = undefined;
-      onSaved(batch.lastNumber, batch.messages);
+      onSaved(batch.lastReadyNumber, batch.messages);
     }, onFailure);
   }
 
@@ -87,10 +87,10 @@ export class SaveQueue {
 }
 
 function emptyBatch(): Batch {
-  return { runs: [], installed: undefined, lastNumber: 0, messages: [] };
+  return { runs: [], installed: undefined, lastReadyNumber: 0, messages: [] };
 }
 
 function attach(batch: Batch, ready: Ready): void {
-  batch.lastNumber = ready.number;
+  batch.lastReadyNumber = ready.number;
   for (const message of ready.messagesAfterSave) batch.messages.push(message);
 }

@@ -64,8 +64,8 @@ export class Snapshotter {
   #failedIndex = 0;
   #appliedBytesAtLastAttempt = 0;
   #lastBytes: number;
-  #running: Promise<void> | undefined;
-  #closed = false;
+  #pendingSnapshot: Promise<void> | undefined;
+  #isClosed = false;
 
   constructor(
     options: SnapshotterOptions,
@@ -85,22 +85,22 @@ export class Snapshotter {
   /** Starts a snapshot if enough has been applied since the last one. */
   maybeStart(): void {
     const { applier, snapshotCount } = this.#options;
-    if (this.#running !== undefined || this.#closed || applier.isBusy) return;
+    if (this.#pendingSnapshot !== undefined || this.#isClosed || applier.isBusy) return;
     const baseIndex = Math.max(this.#lastIndex, this.#failedIndex);
     const bytes = applier.appliedBytes - this.#appliedBytesAtLastAttempt;
     const entries = applier.appliedIndex - baseIndex;
     if (!isSnapshotDue({ entries, bytes, lastBytes: this.#lastBytes }, snapshotCount)) return;
     this.#appliedBytesAtLastAttempt = applier.appliedBytes;
-    this.#running = this.#takeSnapshot()
+    this.#pendingSnapshot = this.#takeSnapshot()
       .catch((error: unknown) => this.#onError(error))
       .finally(() => {
-        this.#running = undefined;
+        this.#pendingSnapshot = undefined;
       });
   }
 
   async close(): Promise<void> {
-    this.#closed = true;
-    await this.#running;
+    this.#isClosed = true;
+    await this.#pendingSnapshot;
   }
 
   async #takeSnapshot(): Promise<void> {
@@ -120,7 +120,7 @@ export class Snapshotter {
       writer = await storage.createSnapshot(meta);
       let chunk = nextChunk();
       while (chunk !== undefined) {
-        if (this.#closed) {
+        if (this.#isClosed) {
           source.cancel();
           await writer.abandon();
           return;

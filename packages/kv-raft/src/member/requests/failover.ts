@@ -36,7 +36,7 @@ export type FailoverDependencies = {
   readonly electionTimeoutMs: number;
   readonly leadership: Pick<Leadership, 'changeCount' | 'leaderSince' | 'leaderlessSince'>;
   /** When the current connection to each peer was established. */
-  readonly upSince: ReadonlyMap<NodeId, number>;
+  readonly connectedSince: ReadonlyMap<NodeId, number>;
   readonly proposals: Proposals;
   readonly changes: MemberChanges;
   readonly reads: ReadBarrier;
@@ -168,7 +168,7 @@ export class EtcdFailover implements FailoverPolicy {
   }
 
   classifyReadTimeout(startedAt: number): RequestFailure {
-    const { core, electionTimeoutMs, upSince } = this.#dependencies;
+    const { core, electionTimeoutMs, connectedSince } = this.#dependencies;
     if (startedShortlyBeforeElection(startedAt, this.#electedAt, electionTimeoutMs)) {
       return 'E_RAFT_TIMEOUT_LEADER_FAILED';
     }
@@ -178,7 +178,9 @@ export class EtcdFailover implements FailoverPolicy {
     // started. A leader requires a quorum, counting itself. Any other member requires the leader.
     const peers = role === 'leader' ? [...voters] : [leader];
     const needed = role === 'leader' ? Math.floor(voters.size / 2) : 1;
-    const connectedCount = peers.filter((id) => (upSince.get(id) ?? Infinity) < startedAt).length;
+    const connectedCount = peers.filter(
+      (id) => (connectedSince.get(id) ?? Infinity) < startedAt,
+    ).length;
     return connectedCount < needed ? 'E_RAFT_TIMEOUT_CONNECTION_LOST' : 'E_RAFT_TIMEOUT';
   }
 }

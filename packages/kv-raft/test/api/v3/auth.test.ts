@@ -38,8 +38,8 @@ describe('a member with v3 auth enabled', () => {
     await client.call('roleAdd', { name: 'a' });
     const perm = { permType: 2, key: 'a', rangeEnd: 'b' };
     await client.call('roleGrantPermission', { name: 'a', perm });
-    const ownLockEntry = { permType: 2, key: 'lock/8' };
-    await client.call('roleGrantPermission', { name: 'a', perm: ownLockEntry });
+    const lockKeyPermission = { permType: 2, key: 'lock/8' };
+    await client.call('roleGrantPermission', { name: 'a', perm: lockKeyPermission });
     await client.call('userGrantRole', { user: 'ann', role: 'a' });
     await client.call('userGrantRole', { user: 'root', role: 'root' });
     await client.call('leaseGrant', { id: 7n, ttl: 900 });

@@ -26,7 +26,7 @@ beforeAll(async () => {
 });
 afterAll(() => client[Symbol.dispose]());
 
-const base64 = (chunks: string): string => Buffer.from(chunks, 'latin1').toString('base64');
+const base64 = (text: string): string => Buffer.from(text, 'latin1').toString('base64');
 const rangeEndpoint = { path: '/v3/kv/range', method: 'POST' };
 const allKeysJson = JSON.stringify({
   key: base64(allKeys.key),

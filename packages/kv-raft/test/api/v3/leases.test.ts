@@ -191,12 +191,12 @@ describe('a lease renewal with --failover=etcd', () => {
   }
 
   it('succeeds once a new leader is elected after the old one exits', async () => {
-    let catchingUp: Promise<unknown> | undefined;
+    let catchUpPromise: Promise<unknown> | undefined;
     const [ttl, elapsedMs] = await renewAfterLeaderLoss(
       async ({ cluster, leaseManagers }, leader) => {
         const [follower] = await cluster.followers();
         await cluster.kill(leader);
-        catchingUp = leaseManagers.get(follower.id)!.catchUp();
+        catchUpPromise = leaseManagers.get(follower.id)!.catchUp();
       },
       'follower',
     );
@@ -204,7 +204,7 @@ describe('a lease renewal with --failover=etcd', () => {
     expect(ttl).toBe(60);
     expect(elapsedMs).toBeGreaterThan(electionMs);
     expect(elapsedMs).toBeLessThan(4 * electionMs);
-    await catchingUp;
+    await catchUpPromise;
   });
 
   it('is retried when the connection to the leader is lost and restored', async () => {
@@ -223,19 +223,19 @@ describe('a lease renewal with --failover=etcd', () => {
   });
 
   it('times out if it was sent to an unresponsive leader, even after a new election', async () => {
-    let catchingUp: Promise<unknown> | undefined;
+    let catchUpPromise: Promise<unknown> | undefined;
     const [error, elapsedMs] = await renewAfterLeaderLoss(
       async ({ cluster, leaseManagers }, leader) => {
         const [follower] = await cluster.followers();
         cluster.network.isolate(leader);
-        catchingUp = leaseManagers
+        catchUpPromise = leaseManagers
           .get(follower.id)!
           .catchUp()
           .catch((rejection: unknown) => rejection);
       },
       'follower',
     );
-    expect(await catchingUp).toEqual(error);
+    expect(await catchUpPromise).toEqual(error);
 
     expect(error).toMatchObject({ code: 14, message: 'etcdserver: request timed out' });
     expect(elapsedMs).toBeGreaterThanOrEqual(7_000);

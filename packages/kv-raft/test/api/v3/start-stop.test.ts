@@ -104,10 +104,10 @@ it('rejects JSON calls during shutdown with a retryable 503 error', async () => 
   const member = await startFromArgs(args);
   const put = { method: 'POST', body: '{"key":"YQ==","value":"MQ=="}' };
 
-  const stopping = member.stop({ graceMs: 5_000 });
+  const stopPromise = member.stop({ graceMs: 5_000 });
   const response = await fetch(`${member.clientUrls[0]!}/v3/kv/put`, put);
   const body: unknown = await response.json();
-  await stopping;
+  await stopPromise;
 
   expect(response.status).toBe(503);
   expect(body).toMatchObject({

@@ -92,26 +92,26 @@ describe('FeatureGate', () => {
     const applier = new Applier(noopListener, { v3: new Counter() });
     const log = new RecordingLog();
     const levels: number[] = [];
-    const position = { term: 1, index: 0 };
+    const raftState = { term: 1, index: 0 };
     const gate = new FeatureGate({
       self: 'a1',
       level,
       applier,
-      term: () => position.term,
+      term: () => raftState.term,
       logger: log,
       onLevel: (reachedLevel) => levels.push(reachedLevel),
     });
     const apply = (entry: Pick<Entry, 'kind' | 'data' | 'change'>): void => {
-      position.index += 1;
-      applier.apply({ ...entry, index: position.index, term: 1 });
+      raftState.index += 1;
+      applier.apply({ ...entry, index: raftState.index, term: 1 });
     };
     const publish = (id: NodeId, publishedLevel: number): void => {
       const capabilities = { level: publishedLevel, version: '3.5.0' };
       const command = publishCommand({ id, name: `name-${id}`, clientUrls: [], capabilities });
-      apply(requestEntry(position.index + 1, command));
+      apply(requestEntry(raftState.index + 1, command));
     };
     for (const id of ['a1', 'b2', 'c3']) apply(memberEntry(0, id));
-    return { gate, applier, log, levels, position, apply, publish };
+    return { gate, applier, log, levels, position: raftState, apply, publish };
   }
 
   function requestEntry(sequence: number, payload: Request): Entry {
@@ -129,15 +129,15 @@ describe('FeatureGate', () => {
     'learners can be added once all members support them; not yet supported by: ';
 
   it('blocks v3 and learners on a new leader until it has applied an entry of its term', () => {
-    const { gate, position } = createGate();
-    position.term = 2;
+    const { gate, position: raftState } = createGate();
+    raftState.term = 2;
     const names = 'b2 (has not started), c3 (has not started)';
     expect([gate.checkClusterSupport(), gate.checkClusterSupport(learners)]).toEqual([
       v3Prefix + names,
       learnersPrefix + names,
     ]);
 
-    position.term = 1;
+    raftState.term = 1;
 
     expect([gate.checkClusterSupport(), gate.checkClusterSupport(learners)]).toEqual([
       undefined,

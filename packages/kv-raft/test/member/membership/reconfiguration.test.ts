@@ -86,11 +86,11 @@ describe('membership changes', () => {
     const id = added.ok ? added.member.id : '';
     expect(lagging.server.backend.members()).toHaveLength(3);
 
-    const removing = lagging.server.backend.removeMember(id);
+    const pendingRemoval = lagging.server.backend.removeMember(id);
     await runEventLoop();
     cluster.network.shouldDrop = () => false;
 
-    expect(await cluster.waitFor(removing)).toMatchObject({ ok: true });
+    expect(await cluster.waitFor(pendingRemoval)).toMatchObject({ ok: true });
     expect(lagging.server.backend.members()).toHaveLength(3);
     expect(lagging.server.backend.isRemoved(id)).toBe(true);
   });
@@ -220,27 +220,27 @@ describe('membership changes', () => {
       const leader = await cluster.leader();
       const [follower] = await cluster.followers();
       await waitUntilHealthy(cluster, leader);
-      const leaving = removedRole === 'the leader' ? leader : follower;
+      const removedMember = removedRole === 'the leader' ? leader : follower;
       const writes: Promise<readonly [string, WriteOutcome]>[] = [];
       const sendWrite = (): void => {
         const key = `k${writes.length}`;
         writes.push(
-          leaving.server.backend.write(setCommand(key)).then((outcome) => [key, outcome]),
+          removedMember.server.backend.write(setCommand(key)).then((outcome) => [key, outcome]),
         );
       };
       sendWrite();
       await cluster.waitFor(Promise.all(writes));
 
-      const removing = leader.server.backend.removeMember(leaving.id);
-      for (let iteration = 0; !leaving.removed && iteration < 1_000; iteration += 1) {
+      const pendingRemoval = leader.server.backend.removeMember(removedMember.id);
+      for (let iteration = 0; !removedMember.removed && iteration < 1_000; iteration += 1) {
         sendWrite();
         await runEventLoop(1);
         if (iteration % 50 === 49) await cluster.clock.advance(50);
       }
       sendWrite();
-      const outcome = await cluster.waitFor(removing);
+      const outcome = await cluster.waitFor(pendingRemoval);
       const results = await cluster.waitFor(Promise.all(writes));
-      const newLeader = await cluster.leader([leaving.id]);
+      const newLeader = await cluster.leader([removedMember.id]);
 
       expect(outcome).toMatchObject({ ok: true });
       const appliedKeys = results.filter(([, result]) => result.ok).map(([key]) => key);

@@ -13,7 +13,7 @@ class FakeLeader {
   readonly transferTargets: NodeId[] = [];
   role = 'leader';
   leader: NodeId | undefined = 'a1';
-  scheduled = 0;
+  scheduleCalls = 0;
   readonly voters = new Set(['a1', 'b2', 'c3', 'e5', 'f6']);
 
   status(): unknown {
@@ -34,7 +34,7 @@ class FakeLeader {
       core: this as unknown as RaftNode,
       transport: { connected: (id) => connected.includes(id) },
       clock: this.clock,
-      schedule: () => void (this.scheduled += 1),
+      schedule: () => void (this.scheduleCalls += 1),
       timeoutMs: 100,
       ...overrides,
     });
@@ -53,15 +53,15 @@ describe('leadership transfer', () => {
       ['b2'],
     ],
     ['no target if no voter is connected', ['d4'], undefined, []],
-  ])('chooses %s', async (_label, connected, upSince, targets) => {
+  ])('chooses %s', async (_label, connected, connectedSince, targets) => {
     const leader = new FakeLeader();
-    const options = upSince && { upSince: new Map(Object.entries(upSince)) };
+    const options = connectedSince && { connectedSince: new Map(Object.entries(connectedSince)) };
 
     const done = leader.transfer(connected, options);
     await leader.clock.advance(100);
     await done;
 
-    expect([leader.transferTargets, leader.scheduled]).toEqual([targets, targets.length]);
+    expect([leader.transferTargets, leader.scheduleCalls]).toEqual([targets, targets.length]);
   });
 
   it('does nothing on a follower', async () => {

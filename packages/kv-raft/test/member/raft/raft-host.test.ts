@@ -26,12 +26,12 @@ it('handles pending input before overdue ticks, so that a stall causes no electi
 
 it('applies a long backlog of entries in steps, yielding in between', async () => {
   const appliedPerCallback: number[] = [];
-  const probe = { appliedIndex: () => 0 };
+  const followerState = { appliedIndex: () => 0 };
   const defer = (run: () => void): void => {
     setImmediate(() => {
-      const before = probe.appliedIndex();
+      const before = followerState.appliedIndex();
       run();
-      appliedPerCallback.push(probe.appliedIndex() - before);
+      appliedPerCallback.push(followerState.appliedIndex() - before);
     });
   };
   const cluster = new TestCluster(['a1', 'b2', 'c3'], { defer });
@@ -45,7 +45,7 @@ it('applies a long backlog of entries in steps, yielding in between', async () =
   await cluster.waitFor(Promise.all(writes));
 
   const { backend } = cluster.start(laggingMember.id, storage).server;
-  probe.appliedIndex = () => backend.raft.appliedIndex;
+  followerState.appliedIndex = () => backend.raft.appliedIndex;
   await cluster.waitFor(backend.readBarrier());
 
   expect(cluster.localValue(cluster.member(laggingMember.id), 'key-19')).toHaveLength(100_000);

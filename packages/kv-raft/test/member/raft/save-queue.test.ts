@@ -56,7 +56,7 @@ describe('SaveQueue', () => {
     await runEventLoop(3);
 
     expect(events).toEqual(['saved 1', 'saved 6']);
-    expect(storage.saved.map(({ runs }) => runs.flat().length)).toEqual([1, 5]);
+    expect(storage.savedBatches.map(({ runs }) => runs.flat().length)).toEqual([1, 5]);
   });
 
   it('reports a Ready with nothing to write immediately, unless a save is in flight', async () => {
@@ -110,7 +110,7 @@ describe('SaveQueue', () => {
     queue.flushIdle();
     await runEventLoop(3);
 
-    expect(storage.saved.map(({ hardState }) => hardState?.commit)).toEqual([2, 3]);
+    expect(storage.savedBatches.map(({ hardState }) => hardState?.commit)).toEqual([2, 3]);
   });
 
   it('never saves a commit index before the entries that it covers', async () => {
@@ -125,7 +125,7 @@ describe('SaveQueue', () => {
     storage.release();
     await runEventLoop(3);
 
-    expect(storage.saved.map(({ runs }) => runs.flat().length)).toEqual([3]);
+    expect(storage.savedBatches.map(({ runs }) => runs.flat().length)).toEqual([3]);
   });
 
   it('drops queued entries that a snapshot replaces', async () => {
@@ -140,9 +140,9 @@ describe('SaveQueue', () => {
     queue.flush();
     await runEventLoop(3);
 
-    expect(storage.saved).toHaveLength(1);
-    expect(storage.saved[0]?.installed).toEqual(snapshot);
-    expect(storage.saved[0]?.runs.flat().map(({ index }) => index)).toEqual([51, 52]);
+    expect(storage.savedBatches).toHaveLength(1);
+    expect(storage.savedBatches[0]?.installed).toEqual(snapshot);
+    expect(storage.savedBatches[0]?.runs.flat().map(({ index }) => index)).toEqual([51, 52]);
   });
 
   it('reports a failed save, and does not report its Ready as saved', async () => {

@@ -72,8 +72,8 @@ describe('a write in etcd failover mode', () => {
   it('succeeds if the lost leader had already replicated it', async () => {
     const { cluster, leader, followers } = await startFixture();
     const [follower] = followers;
-    cluster.network.shouldDrop = (message, startTime) =>
-      message.kind === 'appendReply' && startTime !== leader.id;
+    cluster.network.shouldDrop = (message, from) =>
+      message.kind === 'appendReply' && from !== leader.id;
     const pending = cluster.write(follower, 'key', 'kept');
     await runEventLoop();
     await cluster.kill(leader.id);
@@ -337,7 +337,7 @@ function recordingDependencies(overrides: Partial<FailoverDependencies> = {}) {
     core: { role: 'follower', leader: undefined, voters: new Set(['a1', 'b2', 'c3']) },
     electionTimeoutMs,
     leadership: { changeCount: 1, leaderSince: undefined, leaderlessSince: 0 },
-    upSince: new Map(),
+    connectedSince: new Map(),
     proposals: record('proposals', {
       dataOf: (sequence: number) => [Buffer.of(), command][sequence],
     }),
@@ -477,8 +477,8 @@ describe('EtcdFailover', () => {
       { b2: connectedAt, e5: connectedAt + 1 },
     ],
   ])('reports %s on a timeout if the member %s', (failure, _label, core, connectTimes) => {
-    const upSince = new Map(Object.entries(connectTimes));
-    const { dependencies, etcdReads } = recordingDependencies({ core, upSince });
+    const connectedSince = new Map(Object.entries(connectTimes));
+    const { dependencies, etcdReads } = recordingDependencies({ core, connectedSince });
     const failover = new EtcdFailover(dependencies, etcdReads);
 
     const data = Buffer.of();
@@ -496,8 +496,12 @@ describe('EtcdFailover', () => {
 
   it('blames the old leader for timeouts of requests from shortly before the election', async () => {
     const clock = new ManualClock();
-    const upSince = new Map([...voters].map((id) => [id, -1]));
-    const { dependencies, etcdReads } = recordingDependencies({ clock, core: leader, upSince });
+    const connectedSince = new Map([...voters].map((id) => [id, -1]));
+    const { dependencies, etcdReads } = recordingDependencies({
+      clock,
+      core: leader,
+      connectedSince,
+    });
     const failover = new EtcdFailover(dependencies, etcdReads);
     await clock.advance(5_000);
     const beforeElection = failover.classifyReadTimeout(4_000);

@@ -29,7 +29,7 @@ class Fixture {
   readonly lines: string[] = [];
   readonly proposals = new Proposals({ session: 5, clock: new ManualClock(), limits });
   isSaving = false;
-  retries = true;
+  shouldRetry = true;
   isConnected = true;
   leaderSupportsV3 = true;
   accepts = (_data: Uint8Array): boolean => true;
@@ -69,7 +69,7 @@ class Fixture {
       isSaving: () => this.isSaving,
       retryProposal: (sequence, isLocal) => {
         this.lines.push(`${sequence} rejected ${isLocal ? 'locally' : 'remotely'}`);
-        return this.retries;
+        return this.shouldRetry;
       },
     });
   }
@@ -326,9 +326,9 @@ describe('a rejected command', () => {
 
   it.each([true, false])(
     'pauses new proposals until the next tick only if it will be retried (%s)',
-    (retries) => {
+    (shouldRetry) => {
       const fixture = new Fixture();
-      fixture.retries = retries;
+      fixture.shouldRetry = shouldRetry;
       fixture.core.rejectReason = 'not-leader';
       fixture.submit();
       const rejected = fixture.flush();
@@ -339,7 +339,7 @@ describe('a rejected command', () => {
 
       expect(rejected).toEqual(['1 rejected locally']);
       expect([next, fixture.flush()]).toEqual(
-        retries ? [[], ['2 from self']] : [['2 from self'], []],
+        shouldRetry ? [[], ['2 from self']] : [['2 from self'], []],
       );
     },
   );

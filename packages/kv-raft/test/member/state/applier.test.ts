@@ -60,10 +60,11 @@ describe('Applier', () => {
     const hashBefore = target.store.hash();
 
     const steps = target.restoreInParts(source.snapshotMeta, takeSnapshot(source));
-    let pauses = 0;
-    for (; steps.next().done !== true; pauses += 1) expect(target.store.hash()).toBe(hashBefore);
+    let yieldCount = 0;
+    for (; steps.next().done !== true; yieldCount += 1)
+      expect(target.store.hash()).toBe(hashBefore);
 
-    expect(pauses).toBeGreaterThan(10);
+    expect(yieldCount).toBeGreaterThan(10);
     expect(target.store.hash()).toBe(source.store.hash());
   });
 
@@ -319,10 +320,10 @@ describe('Applier with a v3 state machine', () => {
     const { applier } = createApplier(Object.assign(counter, { restoreInParts }));
 
     const steps = applier.restoreInParts(source.snapshotMeta, takeSnapshot(source));
-    let pauses = 0;
-    for (; steps.next().done !== true; pauses += 1) expect(counter.content.total).toBe(0);
+    let yieldCount = 0;
+    for (; steps.next().done !== true; yieldCount += 1) expect(counter.content.total).toBe(0);
 
-    expect(pauses).toBeGreaterThanOrEqual(7);
+    expect(yieldCount).toBeGreaterThanOrEqual(7);
     expect([counter.content.total, applier.appliedIndex]).toEqual([5, 1]);
   });
 });

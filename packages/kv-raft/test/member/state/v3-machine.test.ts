@@ -176,11 +176,11 @@ describe('a cluster with a second state machine', () => {
     const [laggingMember] = await cluster.followers();
     const storage = await cluster.kill(laggingMember.id);
     for (let i = 0; i < 50; i += 1) await cluster.waitFor(write(leader));
-    await cluster.until('a snapshot', () => leader.storage.committed[1]);
+    await cluster.until('a snapshot', () => leader.storage.committedSnapshots[1]);
 
     const restartedFollower = cluster.start(laggingMember.id, storage);
     await cluster.waitFor(restartedFollower.server.backend.readBarrier());
-    expect(storage.saved.some(({ installed }) => installed !== undefined)).toBe(true);
+    expect(storage.savedBatches.some(({ installed }) => installed !== undefined)).toBe(true);
     expect(counters.get(laggingMember.id)?.content.total).toBe(50);
 
     const restartedLeader = cluster.start(leader.id, await cluster.kill(leader.id));

@@ -46,7 +46,7 @@ export async function handleStatus(
     if (!requireMethod(request, response, ['GET'])) return true;
     const healthResult = await health;
     if (path === '/health') sendHealth(options, response, healthResult);
-    else sendChecks(response, healthResult);
+    else sendHealthChecks(response, healthResult);
     return true;
   }
   switch (path) {
@@ -176,7 +176,7 @@ async function handleHealth(options: StatusOptions, response: ServerResponse): P
 }
 
 /** Sends the result of /livez or /readyz as plain text, with content sniffing disabled. */
-function sendChecks(response: ServerResponse, { isHealthy, body }: HealthResult): void {
+function sendHealthChecks(response: ServerResponse, { isHealthy, body }: HealthResult): void {
   sendPlainError(response, isHealthy ? 200 : 503, isHealthy ? body : `${body}\n`);
 }
 

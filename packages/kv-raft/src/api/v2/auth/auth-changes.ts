@@ -189,7 +189,7 @@ export class AuthChanges {
     if (!setupResult.ok) return toChangeResult(undefined, setupResult);
     const prevValue = value === 'true' ? 'false' : 'true';
     const writeResult = await this.#write({
-      ...keyFields(enabledPath, value),
+      ...baseCommandFields(enabledPath, value),
       kind: 'compareAndSwap',
       prevValue,
       prevIndex: 0,
@@ -214,7 +214,7 @@ export class AuthChanges {
       const merged = target.merge(stored.value);
       if (!merged.ok) return merged;
       const writeResult = await this.#write({
-        ...keyFields(target.path, target.encode(merged.value)),
+        ...baseCommandFields(target.path, target.encode(merged.value)),
         kind: 'compareAndSwap',
         prevValue: undefined,
         prevIndex: stored.modifiedIndex,
@@ -241,7 +241,7 @@ export class AuthChanges {
   async #create(path: string, value: string): Promise<WriteResult> {
     const setupResult = await this.#ensureDirectories();
     if (!setupResult.ok) return setupResult;
-    return this.#write({ ...keyFields(path, value), kind: 'create', unique: false });
+    return this.#write({ ...baseCommandFields(path, value), kind: 'create', unique: false });
   }
 
   async #delete(path: string): Promise<WriteResult> {
@@ -256,10 +256,10 @@ export class AuthChanges {
    */
   async #ensureDirectories(): Promise<WriteResult> {
     const directories = [authPrefix, usersPath, rolesPath].map((path): Command => {
-      return { ...keyFields(path, ''), kind: 'create', unique: false, dir: true };
+      return { ...baseCommandFields(path, ''), kind: 'create', unique: false, dir: true };
     });
     const createDisabledFlag: Command = {
-      ...keyFields(enabledPath, 'false'),
+      ...baseCommandFields(enabledPath, 'false'),
       kind: 'create',
       unique: false,
     };
@@ -285,7 +285,7 @@ function userNotFound(name: string): Rejection {
   return authError(404, `User ${name} does not exist.`);
 }
 
-function keyFields(
+function baseCommandFields(
   path: string,
   value: string,
 ): {

@@ -71,7 +71,7 @@ export class FastPath {
   }
 
   /** Parses the request at the start of `bytes`. Returns undefined if it is not eligible for the fast path. */
-  read(bytes: Buffer, socket: Socket): FastPathRequest | undefined {
+  parseRequest(bytes: Buffer, socket: Socket): FastPathRequest | undefined {
     return this.#requests.read(bytes, socket);
   }
 
@@ -132,7 +132,7 @@ class FastPathConnection {
     const socket = this.#socket;
     let rest = chunk;
     while (rest.length > 0 && !this.#isBusy()) {
-      const request = this.#fastPath.read(rest, socket);
+      const request = this.#fastPath.parseRequest(rest, socket);
       const isLast = request === undefined || request.length === rest.length;
       if (!isLast && socket.writableCorked === 0) socket.cork();
       if (request === undefined || !this.#tryHandle(request)) {

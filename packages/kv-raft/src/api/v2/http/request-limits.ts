@@ -20,9 +20,9 @@ export function rejectOversizedHead(
   const { url = '', rawHeaders, method } = request;
   let error: ApiError | undefined;
   if (exceedsLimit(url.length, limits.urlBytes)) {
-    error = tooLarge(414, `the URL is longer than ${limits.urlBytes} bytes`);
+    error = tooLargeError(414, `the URL is longer than ${limits.urlBytes} bytes`);
   } else if (exceedsLimit(rawHeaders.length / 2, limits.headers)) {
-    error = tooLarge(431, `there are more than ${limits.headers} headers`);
+    error = tooLargeError(431, `there are more than ${limits.headers} headers`);
   }
   if (error === undefined) return false;
   // Close the connection rather than wait for the body.
@@ -40,13 +40,13 @@ export function checkKeyLimits(
 ): ApiError | undefined {
   const { keyBytes, keyDepth, valueBytes } = limits;
   if (keyBytes > 0 && Buffer.byteLength(key) > keyBytes) {
-    return tooLarge(414, `the key is longer than ${keyBytes} bytes`);
+    return tooLargeError(414, `the key is longer than ${keyBytes} bytes`);
   }
   if (keyDepth > 0 && key.split('/').length - 1 > keyDepth) {
-    return tooLarge(414, `the key has more than ${keyDepth} segments`);
+    return tooLargeError(414, `the key has more than ${keyDepth} segments`);
   }
   if (valueBytes > 0 && Buffer.byteLength(value) > valueBytes) {
-    return tooLarge(413, `the value is larger than ${valueBytes} bytes`);
+    return tooLargeError(413, `the value is larger than ${valueBytes} bytes`);
   }
   return undefined;
 }
@@ -55,6 +55,6 @@ export function checkKeyLimits(
  * Builds the error for an exceeded limit, with etcd's code for an unacceptable parameter (209,
  * "Invalid field").
  */
-export function tooLarge(status: 413 | 414 | 431, cause: string): ApiError {
+export function tooLargeError(status: 413 | 414 | 431, cause: string): ApiError {
   return { code: 209, cause, index: 0, status };
 }

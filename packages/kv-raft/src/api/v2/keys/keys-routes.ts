@@ -24,7 +24,7 @@ import {
   stateHeaders,
 } from '../http/responses.js';
 import type { BufferedResponse, ApiError } from '../http/responses.js';
-import { checkKeyLimits, tooLarge } from '../http/request-limits.js';
+import { checkKeyLimits, tooLargeError } from '../http/request-limits.js';
 import type { RequestLimits } from '../../../config/limits.js';
 import { identifySender } from '../http/sender.js';
 import { ResponseReader, markAsWatch } from '../http/watch-reader.js';
@@ -203,13 +203,13 @@ function readNode(
   const { listing } = result;
   if (limits.nodes > 0 && listing.hasMoreThan(limits.nodes)) {
     const cause = `the listing has more than ${limits.nodes} nodes; request a smaller directory`;
-    return apiErrorResponse(backend, tooLarge(413, cause));
+    return apiErrorResponse(backend, tooLargeError(413, cause));
   }
-  const text = new ListingRenderer(listing, now);
-  const body = text.next(unstreamedLengthMax);
+  const renderer = new ListingRenderer(listing, now);
+  const body = renderer.next(unstreamedLengthMax);
   const headers = stateHeaders(backend, backend.store.index);
-  if (text.isDone) return { status: 200, headers, body };
-  const largeResponse = largeResponses.open(listing, text, body);
+  if (renderer.isDone) return { status: 200, headers, body };
+  const largeResponse = largeResponses.open(listing, renderer, body);
   if (largeResponse !== undefined) return { headers, largeResponse };
   return apiErrorResponse(backend, failureError('E_RAFT_TOO_MANY_REQUESTS'), 503);
 }

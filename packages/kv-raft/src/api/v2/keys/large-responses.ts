@@ -48,10 +48,10 @@ export class LargeResponses {
    * Creates a response that streams the rest of `listing` after `firstChunk`, unaffected by later
    * writes. Returns undefined if too many responses are open.
    */
-  open(listing: Listing, text: ListingRenderer, firstChunk: string): LargeResponse | undefined {
+  open(listing: Listing, renderer: ListingRenderer, firstChunk: string): LargeResponse | undefined {
     if (this.#open.size >= responsesMax) this.#evictStalled();
     if (this.#open.size >= responsesMax) return undefined;
-    const response = new LargeResponse(listing, text, firstChunk, (isWritable) => {
+    const response = new LargeResponse(listing, renderer, firstChunk, (isWritable) => {
       response.blockedSince = isWritable ? undefined : this.#clock.now();
       if (isWritable) this.#ready.add(response);
       if (response.isDone) this.#remove(response);
@@ -96,19 +96,19 @@ export class LargeResponse {
   /** When the client stopped reading, or undefined if it is keeping up. */
   blockedSince: number | undefined;
   readonly #listing: Listing;
-  readonly #text: ListingRenderer;
+  readonly #renderer: ListingRenderer;
   readonly #firstChunk: string;
   readonly #onChange: (isWritable: boolean) => void;
   #reader: WatchReader | undefined;
 
   constructor(
     listing: Listing,
-    text: ListingRenderer,
+    renderer: ListingRenderer,
     firstChunk: string,
     onChange: (isWritable: boolean) => void,
   ) {
     this.#listing = listing;
-    this.#text = text;
+    this.#renderer = renderer;
     this.#firstChunk = firstChunk;
     this.#onChange = onChange;
     listing.hold(this.abort);
@@ -129,8 +129,8 @@ export class LargeResponse {
 
   writeNextChunks(): void {
     for (let remaining = chunksPerIteration; remaining > 0; remaining -= 1) {
-      const chunk = this.#text.next(chunkLength);
-      if (this.#text.isDone) {
+      const chunk = this.#renderer.next(chunkLength);
+      if (this.#renderer.isDone) {
         const reader = this.#reader;
         this.#finish();
         reader?.end(Buffer.from(chunk));

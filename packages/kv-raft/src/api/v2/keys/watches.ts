@@ -15,7 +15,7 @@ type OpenWatch = {
   readonly reader: WatchReader;
   readonly stream: boolean;
   watcher: Watcher | undefined;
-  ended: boolean;
+  isEnded: boolean;
   /**
    * Events that have not been sent yet. An undefined entry means that later events were lost: the
    * watch ends there, and the client must reconnect.
@@ -77,7 +77,7 @@ export class Watches {
       reader,
       stream,
       watcher: undefined,
-      ended: false,
+      isEnded: false,
       pending: [],
       historyCount: 0,
       liveEventBytes: 0,
@@ -111,7 +111,7 @@ export class Watches {
   close(): void {
     this.#ready.clear();
     for (const watch of [...this.#open]) {
-      while (!watch.ended && watch.pending.length > 0) this.#write(watch);
+      while (!watch.isEnded && watch.pending.length > 0) this.#write(watch);
       this.#finish(watch);
     }
   }
@@ -152,7 +152,7 @@ export class Watches {
   /** Schedules the next write for a watch that still has pending events, waiting for 'drain' if necessary. */
   #requeue(watch: OpenWatch): void {
     const { stream } = watch.reader;
-    if (watch.ended) return;
+    if (watch.isEnded) return;
     if (!stream.writableNeedDrain) {
       this.#ready.add(watch);
       return;
@@ -167,7 +167,7 @@ export class Watches {
   /** Sends the watch's next batch of pending events, and returns the number of bytes written. */
   #write(watch: OpenWatch): number {
     const { pending, reader, stream } = watch;
-    if (watch.ended) return 0;
+    if (watch.isEnded) return 0;
     const [next] = pending;
     if (!stream && next !== undefined) {
       const event = this.#render(next);
@@ -204,14 +204,14 @@ export class Watches {
   }
 
   #finish(watch: OpenWatch): void {
-    if (watch.ended) return;
+    if (watch.isEnded) return;
     this.#unregister(watch);
     watch.reader.end();
   }
 
   #unregister(watch: OpenWatch): void {
-    if (watch.ended) return;
-    watch.ended = true;
+    if (watch.isEnded) return;
+    watch.isEnded = true;
     watch.watcher?.close();
     this.#open.delete(watch);
   }

@@ -46,7 +46,7 @@ export class Callers {
     if (!enabled) return anonymous;
     const token = tokenOf(caller);
     if (token !== undefined && this.#webTokens !== undefined) {
-      const requester = this.#webTokens.read(token);
+      const requester = this.#webTokens.verify(token);
       if (requester === undefined) throw etcdError('invalidAuthToken');
       return requester;
     }
@@ -92,7 +92,7 @@ export class Callers {
     const token = this.#auth.enabled ? tokenOf(caller) : undefined;
     if (token === undefined) return undefined;
     if (this.#webTokens !== undefined) {
-      const { revision = 0 } = this.#webTokens.read(token) ?? {};
+      const { revision = 0 } = this.#webTokens.verify(token) ?? {};
       return revision > this.#auth.revision ? this.#log.catchUp() : undefined;
     }
     if (this.#tokens.use(token) !== undefined) return undefined;

@@ -78,7 +78,7 @@ export class LeaseManager {
   close(): void {
     this.#timer.cancel();
     this.#leaderRequester?.close();
-    if (this.#leaderRequester === undefined) this.#clients.end(etcdError('serverStopped'));
+    if (this.#leaderRequester === undefined) this.#clients.close(etcdError('serverStopped'));
   }
 
   /**
@@ -92,8 +92,8 @@ export class LeaseManager {
     while (this.#renewals.length > 0) {
       const batch = this.#renewals;
       this.#renewals = [];
-      const sending = this.#send(batch);
-      if (this.#leaderRequester === undefined) await sending;
+      const sendPromise = this.#send(batch);
+      if (this.#leaderRequester === undefined) await sendPromise;
     }
     this.#isRenewing = false;
   }

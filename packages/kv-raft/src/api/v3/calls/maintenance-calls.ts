@@ -96,10 +96,10 @@ export function maintenanceCalls(member: V3Member) {
     async defragment(_request, _bytes, caller) {
       callers.requireRoot(caller);
       const startedAt = times.now();
-      times.defragmenting += 1;
+      times.activeDefragmentations += 1;
       await machine.freed();
       machine.defragment();
-      times.defragmenting -= 1;
+      times.activeDefragmentations -= 1;
       times.defragmentations.add(times.now() - startedAt);
       return {};
     },

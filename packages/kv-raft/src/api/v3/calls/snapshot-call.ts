@@ -51,7 +51,7 @@ export class SnapshotStream implements OpenStream<object> {
     const { machine, backend, times } = this.#member;
     this.#startedAt = times.now();
     const { appliedIndex, term: appliedTerm } = backend.raft;
-    const pause = (): Promise<void> => this.#member.pause();
+    const pause = (): Promise<void> => this.#member.yieldToEventLoop();
     const file = await buildDatabaseFile(machine, { appliedIndex, appliedTerm }, pause);
     this.#remainingBytes = file.databaseBytes;
     this.#chunks = file.chunks();

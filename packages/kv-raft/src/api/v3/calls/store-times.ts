@@ -55,7 +55,7 @@ export class StoreTimes {
     'etcd_disk_backend_defrag_duration_seconds',
   ).fromZero();
   /** The number of defragmentations in progress. */
-  defragmenting = 0;
+  activeDefragmentations = 0;
   /** The durations of snapshot downloads, from the request to the last byte sent. */
   readonly snapshots = new DurationHistogram(
     snapshotBuckets,

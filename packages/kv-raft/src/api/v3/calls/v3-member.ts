@@ -131,7 +131,7 @@ export class V3Member {
     return { clusterId: this.#clusterId, memberId: this.id, revision, raftTerm: term };
   }
 
-  pause(): Promise<void> {
+  yieldToEventLoop(): Promise<void> {
     return this.#clock.sleep(0);
   }
 

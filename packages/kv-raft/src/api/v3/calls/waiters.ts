@@ -18,13 +18,13 @@ export class Waiters {
   }
 
   /** Fails the current waiters only. Use `close` to fail future ones as well. */
-  fail(error: GrpcError): void {
+  failAll(error: GrpcError): void {
     for (const waiter of this.#waiters) waiter.fail(error);
   }
 
-  end(error: GrpcError): void {
+  close(error: GrpcError): void {
     this.#finalError = error;
-    this.fail(error);
+    this.failAll(error);
   }
 
   #fail(waiter: Waiter): void {

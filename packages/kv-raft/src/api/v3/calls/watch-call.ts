@@ -187,10 +187,10 @@ export class WatchStream implements OpenStream<WatchRequest> {
     const { watcher } = watch;
     if (watch.isReading || this.#isBlocked || !watcher.isBehind) return;
     watch.isReading = true;
-    const reading = this.#member.machine.scheduler.run(watcher.readInParts(catchUpBytes));
-    const finished = whenDone(reading, (result) => {
+    const readResult = this.#member.machine.scheduler.run(watcher.readInParts(catchUpBytes));
+    const finished = whenDone(readResult, (result) => {
       watch.isReading = false;
-      this.#handleReading(watch, result);
+      this.#handleReadResult(watch, result);
       // The client may have applied backpressure while the history was being read.
       if (this.#isBlocked) watcher.pause();
       else if (watcher.isBehind) this.#scheduleCatchUp(watch);
@@ -202,16 +202,16 @@ export class WatchStream implements OpenStream<WatchRequest> {
     void this.#member.machine.scheduler.next().then(() => this.#catchUp(watch));
   }
 
-  #handleReading(watch: Watch, reading: WatchReadResult): void {
+  #handleReadResult(watch: Watch, result: WatchReadResult): void {
     // The watch may have been canceled while the history was being read.
     if (this.#watches.get(watch.id) !== watch) return;
-    if (reading.kind === 'compacted') {
+    if (result.kind === 'compacted') {
       this.#watches.delete(watch.id);
-      const { compactRevision } = reading;
+      const { compactRevision } = result;
       const header = this.#member.header(0);
       this.#deliver({ header, watchId: watch.id, canceled: true, compactRevision });
-    } else if (reading.events.length > 0) {
-      this.#sendEvents(watch, reading.events, this.#member.machine.store.revision);
+    } else if (result.events.length > 0) {
+      this.#sendEvents(watch, result.events, this.#member.machine.store.revision);
     }
   }
 

@@ -69,7 +69,7 @@ export class Watches {
     for (const timer of this.#timers) timer.cancel();
     // In the 'etcd' failover mode, clients just lose their connections, without an error.
     const { failover } = this.#member.backend;
-    if (failover === 'quick') this.#waiters.end(etcdError('serverStopped'));
+    if (failover === 'quick') this.#waiters.close(etcdError('serverStopped'));
   }
 
   #notifyIdleWatches(): void {
@@ -83,7 +83,7 @@ export class Watches {
     // Avoid the message "no leader", on which Go clients give up. On any other message, they
     // reconnect to another member.
     if (backend.raft.leaderlessMs > this.#leaderlessMs && backend.members().length > 1) {
-      this.#waiters.fail(new GrpcError(grpcStatus.unavailable, 'etcdserver: lost the leader'));
+      this.#waiters.failAll(new GrpcError(grpcStatus.unavailable, 'etcdserver: lost the leader'));
     }
   }
 }

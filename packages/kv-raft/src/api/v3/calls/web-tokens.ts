@@ -50,7 +50,7 @@ export class WebTokens {
   }
 
   /** Verifies a token. Returns its user and the auth revision at login, or undefined if the token is invalid. */
-  read(token: string): Requester | undefined {
+  verify(token: string): Requester | undefined {
     const [header = '', claims = '', signature, ...rest] = token.split('.');
     if (signature === undefined || rest.length > 0) return undefined;
     const { alg } = decode(header);

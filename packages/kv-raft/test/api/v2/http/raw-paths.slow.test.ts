@@ -75,8 +75,8 @@ async function readResponse(socket: Socket): Promise<RawResponse> {
 }
 
 /** Starts a member that listens both with and without TLS. */
-async function startDualListener(): Promise<
-  TestMember & { readonly urlOf: (transport: Transport) => string }
+async function startHttpAndHttpsMember(): Promise<
+  TestMember & { readonly urlFor: (transport: Transport) => string }
 > {
   await using directory = await temporaryDirectory();
   const { cert, key } = createTestAuthority(directory.path).issue('server');
@@ -88,9 +88,9 @@ async function startDualListener(): Promise<
     '--key-file',
     key,
   ]);
-  const urlOf = ({ scheme }: Transport): string =>
+  const urlFor = ({ scheme }: Transport): string =>
     member.clientUrls.find((url) => url.startsWith(`${scheme}:`)) ?? '';
-  return { ...member, urlOf };
+  return { ...member, urlFor };
 }
 
 const targets: readonly (readonly [string, Buffer])[] = [
@@ -103,13 +103,13 @@ describe.runIf(hasOpenssl).each(transports)(
   'unescaped bytes in a URL, sent through %s',
   (_label, transport) => {
     it('name the same key as their percent-encoded form', async () => {
-      await using member = await startDualListener();
+      await using member = await startHttpAndHttpsMember();
       const raw = Buffer.from('/v2/keys/日本');
       const encoded = `/v2/keys/${encodeURIComponent('日本')}`;
 
       const watchResponse = get(member.url, `${encoded}?wait=true&waitIndex=1`);
-      const written = await sendRaw(member.urlOf(transport), 'PUT', raw, transport);
-      const rawRead = await sendRaw(member.urlOf(transport), 'GET', raw, transport);
+      const written = await sendRaw(member.urlFor(transport), 'PUT', raw, transport);
+      const rawRead = await sendRaw(member.urlFor(transport), 'GET', raw, transport);
       const read = await get(member.url, encoded);
       const listing = await get(member.url, '/v2/keys/');
 
@@ -122,14 +122,14 @@ describe.runIf(hasOpenssl).each(transports)(
     it.skipIf(!hasEtcd).each(targets)(
       '%s get the same response as from etcd',
       async (_label, target) => {
-        await using member = await startDualListener();
+        await using member = await startHttpAndHttpsMember();
         await using etcd = await startEtcd();
         const maskIndexes = ({ status, body }: RawResponse): RawResponse => {
           return { status, body: body.replaceAll(/("(?:created|modified)Index":)\d+/g, '$1N') };
         };
 
         for (const method of ['PUT', 'GET']) {
-          const actual = await sendRaw(member.urlOf(transport), method, target, transport);
+          const actual = await sendRaw(member.urlFor(transport), method, target, transport);
           const expected = await sendRaw(etcd.url, method, target, transport);
 
           expect(maskIndexes(actual), method).toEqual(maskIndexes(expected));

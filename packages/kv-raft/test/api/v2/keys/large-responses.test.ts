@@ -81,8 +81,8 @@ class Fixture {
   open(): LargeResponse | undefined {
     const result = this.store.list('/1', { recursive: true, sorted: false });
     if (!('listing' in result)) throw new Error('there is nothing to list');
-    const text = new ListingRenderer(result.listing, 0);
-    return this.responses.open(result.listing, text, text.next(1));
+    const renderer = new ListingRenderer(result.listing, 0);
+    return this.responses.open(result.listing, renderer, renderer.next(1));
   }
 
   start(): SlowReader {
@@ -118,9 +118,9 @@ describe('a large response', () => {
     (valueLength) => {
       const result = createStore(100, valueLength).list('/1', { recursive: true, sorted: false });
       if (!('listing' in result)) throw new Error('there is nothing to list');
-      const text = new ListingRenderer(result.listing, 0);
+      const renderer = new ListingRenderer(result.listing, 0);
       const chunks: string[] = [];
-      while (!text.isDone) chunks.push(text.next(120_000));
+      while (!renderer.isDone) chunks.push(renderer.next(120_000));
 
       expect(Math.max(...chunks.map(({ length }) => length))).toBeLessThanOrEqual(120_000);
       expect(JSON.parse(chunks.join(''))).toMatchObject({ node: { nodes: { length: 10 } } });

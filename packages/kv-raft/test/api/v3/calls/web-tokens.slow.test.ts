@@ -82,14 +82,14 @@ describe.each(signMethods)('a token signed with %s', (method) => {
 
     const token = issuer.issue(ann);
 
-    expect(verifier.read(token)).toEqual(ann);
-    expect(foreignVerifier.read(token)).toBeUndefined();
+    expect(verifier.verify(token)).toEqual(ann);
+    expect(foreignVerifier.verify(token)).toBeUndefined();
     const [header, claims, signature] = token.split('.');
     const [, forgedClaims] = issuer.issue({ name: 'root', revision: 7 }).split('.');
-    expect(verifier.read(`${header}.${forgedClaims}.${signature}`)).toBeUndefined();
-    expect(verifier.read(`${header}.${claims}.`)).toBeUndefined();
+    expect(verifier.verify(`${header}.${forgedClaims}.${signature}`)).toBeUndefined();
+    expect(verifier.verify(`${header}.${claims}.`)).toBeUndefined();
     await clock.advance(600_000);
-    expect(verifier.read(token)).toBeUndefined();
+    expect(verifier.verify(token)).toBeUndefined();
   });
 });
 
@@ -103,7 +103,7 @@ it('rejects unsigned, malformed and algorithm-confusion tokens', () => {
   const algorithmConfusionToken = `${text}.${createHmac('sha256', rsa.publicOnly).update(text).digest('base64url')}`;
 
   for (const token of [unsignedToken, algorithmConfusionToken, '', 'a.b', 'a.b.c', 'letters.12']) {
-    expect(tokens.read(token)).toBeUndefined();
+    expect(tokens.verify(token)).toBeUndefined();
   }
 });
 
@@ -218,7 +218,7 @@ it('verifies tokens but cannot issue them with only a public key', () => {
   const token = createTokens(`sign-method=RS256,${rsa.keyPair}`).issue(ann);
   const verifyOnly = createTokens(`sign-method=RS256,${rsa.publicOnly}`);
 
-  expect(verifyOnly.read(token)).toEqual(ann);
+  expect(verifyOnly.verify(token)).toEqual(ann);
   expect(() => verifyOnly.issue(ann)).toThrow('token signing attempted with verify-only key');
 });
 
