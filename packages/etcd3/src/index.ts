@@ -127,7 +127,7 @@ export { failures } from './messages/errors.js';
 export type { Failure, FailureName } from './messages/errors.js';
 
 // The JSON encoding of the gateway
-export { writeJsonInParts, writeJsonResultInParts } from './json/parts.js';
+export { writeJsonInParts, writeJsonResultInParts } from './json/chunks.js';
 export { JsonError } from './json/cursor.js';
 export { readJson, readJsonMessages, readJsonResult } from './json/read.js';
 export { JsonValueScanner } from './json/value-scanner.js';

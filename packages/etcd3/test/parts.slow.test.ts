@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { keyValue, rangeResponse, txnResponse, writeJson, writeJsonInParts } from '../src/index.js';
 import type { LongMessage, MessageType } from '../src/index.js';
-import { jsonChunks } from '../src/json/parts.js';
+import { jsonChunks } from '../src/json/chunks.js';
 import { encodeInParts } from '../src/wire/parts.js';
 import { arbitraryMessage } from './support/arbitrary.js';
 import { messageTypes } from './support/message-types.js';

@@ -12,7 +12,7 @@ import { toFileContent } from '../src/disk/disk-fs.js';
 import type { DiskFile, DiskFs, FileContent } from '../src/disk/disk-fs.js';
 import { readRecord, recordTrailerBytes } from '../src/disk/record.js';
 import { replayLog } from '../src/disk/replay.js';
-import { readSnapshotFile, snapshotName } from '../src/disk/snapshots.js';
+import { readSnapshotFile, snapshotName } from '../src/disk/snapshot-file.js';
 import { encodeEntries } from '../src/disk/entry-codec.js';
 import { parseRoleBody, parseUserBody } from '../src/api/v2/auth/auth-body.js';
 import { parseForm } from '../src/api/v2/encoding/form.js';

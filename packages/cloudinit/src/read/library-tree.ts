@@ -13,7 +13,7 @@ import {
 } from 'yaml';
 import type { Node as YamlNode, Scalar, Document } from 'yaml';
 import { limits } from './limits.js';
-import { YamlError, formatGoValue, findLibraryError } from './yaml-problems.js';
+import { YamlError, formatGoValue, findLibraryError } from './yaml-errors.js';
 import { unfilledTemplateHint } from './syntax-hints.js';
 import { resolvePlainScalar, createScalarNode } from './scalars.js';
 import { toKeyName } from './tree-node.js';

@@ -5,7 +5,7 @@ import { readLibraryTree } from './library-tree.js';
 import { formatMebibytes, limits } from './limits.js';
 import { readFastTree } from './fast-tree.js';
 import type { MapEntry, TreeNode } from './tree-node.js';
-import { YamlError, checkControlCharacters } from './yaml-problems.js';
+import { YamlError, checkControlCharacters } from './yaml-errors.js';
 
 export type TreeResult =
   | { readonly ok: true; readonly root: TreeNode }

@@ -10,7 +10,7 @@ import {
   toSpawnableArgs,
 } from '@corral/kit';
 import type { Io, ProgramOptions } from './io.js';
-import { resolveProgram } from './store-program.js';
+import { resolveProgram } from './etcd2-executable.js';
 
 export type ProcessIo = Pick<Io, 'stdout' | 'stderr' | 'runProgram'> & {
   /**

@@ -3,7 +3,7 @@
 import { ClientError } from '../errors.js';
 import type { Permissions } from '../auth.js';
 import type { Change } from '../both-apis/accounts.js';
-import type { BothAccounts } from '../both-apis/both-accounts.js';
+import type { BothAccounts } from '../both-apis/dual-api-accounts.js';
 import { unavailableText } from './unavailable.js';
 import { EtcdctlExitError, v3ClientOptions, rejectArgs, formatServerError } from './context.js';
 import type { CommandContext } from './context.js';
@@ -32,7 +32,7 @@ export async function runAuth(baseContext: CommandContext): Promise<number> {
 }
 
 async function openBothAccounts(context: CommandContext): Promise<BothAccounts> {
-  const { BothAccounts } = await import('../both-apis/both-accounts.js');
+  const { BothAccounts } = await import('../both-apis/dual-api-accounts.js');
   return new BothAccounts('v2', v3ClientOptions(context), context);
 }
 

@@ -2,7 +2,7 @@
 import { createDialMap, dialVariable, errorMessage, systemClock } from '@corral/kit';
 import { splitUser } from '../command-line/connection.js';
 import type { Io } from '../command-line/io.js';
-import { formatStartError, storeProgram } from '../command-line/store-program.js';
+import { formatStartError, storeProgram } from '../command-line/etcd2-executable.js';
 import { EtcdApiError } from '../errors.js';
 import { EtcdClient } from '../etcd-client.js';
 import type { CallOptions } from '../sender.js';

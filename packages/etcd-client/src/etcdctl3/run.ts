@@ -2,7 +2,7 @@
 // original.
 import { isSetByCorral, nearestName } from '@corral/kit';
 import { failures } from '@corral/etcd3';
-import { BothAccounts } from '../both-apis/both-accounts.js';
+import { BothAccounts } from '../both-apis/dual-api-accounts.js';
 import { Etcd3Caller } from '../v3/caller.js';
 import { isEtcd3Failure } from '../v3/errors.js';
 import { runCheckPerf } from './commands/check-perf.js';
@@ -12,7 +12,7 @@ import { commandFlags, lookUpCommand, commands, isOffline } from './cli/command-
 import type { CommandName } from './cli/command-table.js';
 import { readConnectionOptions, resolveEndpoints } from './cli/connection-settings.js';
 import { errorText, formatEndpointErrors } from '../command-line/error-text.js';
-import { ExitError, exitCodes } from './cli/exit.js';
+import { ExitError, exitCodes } from './cli/exit-error.js';
 import type { Context } from './cli/context.js';
 import type { Io } from '../command-line/io.js';
 import { createDisplay } from './cli/display.js';

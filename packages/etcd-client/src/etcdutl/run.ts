@@ -7,7 +7,7 @@ import { errorMessage, nearestName } from '@corral/kit';
 import type { Io } from '../command-line/io.js';
 import { createDisplay, fieldLine, tableRenderers } from '../etcdctl3/cli/display.js';
 import type { Display } from '../etcdctl3/cli/display.js';
-import { ExitError, badArguments } from '../etcdctl3/cli/exit.js';
+import { ExitError, badArguments } from '../etcdctl3/cli/exit-error.js';
 import { findCommand } from '../etcdctl3/cli/find-command.js';
 import { UsageError, requireSingleArg, parseArgs } from '../etcdctl3/cli/flags.js';
 import type { Flags } from '../etcdctl3/cli/flags.js';

@@ -29,7 +29,7 @@ import {
   parseSnapshotName,
   readSnapshotFile,
   snapshotName,
-} from './snapshots.js';
+} from './snapshot-file.js';
 import { Wal } from './wal.js';
 import type { WalOptions } from './wal.js';
 

@@ -19,7 +19,7 @@ import {
   parseSnapshotName,
   readSnapshotFile,
   snapshotName,
-} from './snapshots.js';
+} from './snapshot-file.js';
 import type { Wal } from './wal.js';
 import { requiredLevelForSnapshot } from './entry-level.js';
 import { hasExtraSections } from './state-snapshot.js';

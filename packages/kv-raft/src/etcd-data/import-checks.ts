@@ -5,7 +5,7 @@ import { dirname, join, resolve } from 'node:path';
 import { systemErrorCode } from '@corral/kit';
 import type { Logger } from '@corral/kit';
 import { parseSegmentName } from '../disk/segment.js';
-import { parseSnapshotName } from '../disk/snapshots.js';
+import { parseSnapshotName } from '../disk/snapshot-file.js';
 import { EtcdDataError, describeDecodeError } from './errors.js';
 import { isLocked } from './file-locks.js';
 import { corruptionAdvice, readEtcdLog } from './log-reader.js';

@@ -5,7 +5,7 @@ import { MessageType, inner, readDelimitedFields, text, uint } from '@corral/etc
 import { extendCrc32c } from '@corral/kit';
 import type { Logger } from '@corral/kit';
 import type { Event, NodeView, PlainContent, PlainNode, StoreStats } from '@corral/store';
-import { parseSnapshotName } from '../disk/snapshots.js';
+import { parseSnapshotName } from '../disk/snapshot-file.js';
 import { EtcdDataError, describeDecodeError } from './errors.js';
 import { readMemberFile } from './member-file.js';
 

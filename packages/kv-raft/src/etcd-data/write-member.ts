@@ -10,11 +10,11 @@ import type { Clock } from '@corral/kit';
 import { buildDatabaseFile } from '../api/v3/machine/snapshot-file.js';
 import { V3Machine } from '../api/v3/machine/v3-machine.js';
 import { segmentName } from '../disk/segment.js';
-import { snapshotName } from '../disk/snapshots.js';
+import { snapshotName } from '../disk/snapshot-file.js';
 import { clusterId, memberId } from '../member/common/ids.js';
 import { firstTerm } from '../member/state/members.js';
 import { recordType } from './log-reader.js';
-import { encodeWalFile, encodeMessage } from './write-log.js';
+import { encodeWalFile, encodeMessage } from './log-writer.js';
 
 export type NewEtcdMember = {
   /** The name of the member that this directory is for. */

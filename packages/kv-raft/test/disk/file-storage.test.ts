@@ -2,7 +2,7 @@
 import { ManualClock } from '@corral/kit/testing';
 import { expect, it, vi } from 'vitest';
 import { openMember } from '../../src/disk/data-dir.js';
-import { parseSnapshotName } from '../../src/disk/snapshots.js';
+import { parseSnapshotName } from '../../src/disk/snapshot-file.js';
 import { entries, entry, makeHardState } from '../support/entries.js';
 import { MemoryDisk } from '../support/memory-disk.js';
 import {

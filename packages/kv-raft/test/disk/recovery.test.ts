@@ -9,7 +9,7 @@ import {
   encodeSegmentHeader,
   parseSegmentName,
 } from '../../src/disk/segment.js';
-import { createSnapshotFile } from '../../src/disk/snapshots.js';
+import { createSnapshotFile } from '../../src/disk/snapshot-file.js';
 import { entries, entry, makeHardState, identity, formatEntries } from '../support/entries.js';
 import {
   MachineStoppedError,

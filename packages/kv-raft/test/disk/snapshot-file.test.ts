@@ -8,7 +8,7 @@ import {
   parseSnapshotName,
   readSnapshotFile,
   snapshotName,
-} from '../../src/disk/snapshots.js';
+} from '../../src/disk/snapshot-file.js';
 import { MemoryDisk } from '../support/memory-disk.js';
 import { createTestDir } from '../support/test-dir.js';
 

@@ -6,7 +6,7 @@ import { Applier } from '../../src/member/state/applier.js';
 import { supportedLevel } from '../../src/disk/entry-level.js';
 import { encodeRequest } from '../../src/disk/request-codec.js';
 import { noopListener, takeSnapshot } from '../support/applier-helpers.js';
-import { Counter, addCommand } from '../support/counter.js';
+import { Counter, addCommand } from '../support/counter-machine.js';
 import { makeHardState, setEntry } from '../support/entries.js';
 import { MemoryDisk } from '../support/memory-disk.js';
 import {

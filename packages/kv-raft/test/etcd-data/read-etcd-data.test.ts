@@ -11,7 +11,7 @@ import { readEtcdData } from '../../src/etcd-data/state.js';
 import type { EtcdData } from '../../src/etcd-data/state.js';
 import { readV3Data } from '../../src/etcd-data/v3-data.js';
 import { segmentName } from '../../src/disk/segment.js';
-import { snapshotName } from '../../src/disk/snapshots.js';
+import { snapshotName } from '../../src/disk/snapshot-file.js';
 import {
   EtcdLogWriter,
   memberChange,

@@ -16,7 +16,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { backUp } from '../../src/backup/backup.js';
 import { acquireDataDir } from '../../src/disk/acquire-data-dir.js';
 import { segmentName } from '../../src/disk/segment.js';
-import { snapshotName } from '../../src/disk/snapshots.js';
+import { snapshotName } from '../../src/disk/snapshot-file.js';
 import { createFromEtcd } from '../../src/etcd-data/new-member.js';
 import { isEtcdData } from '../../src/etcd-data/detect.js';
 import { readEtcdData } from '../../src/etcd-data/state.js';

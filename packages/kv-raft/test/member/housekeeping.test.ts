@@ -12,7 +12,7 @@ import { entryLevel } from '../../src/disk/entry-level.js';
 import { encodeRequest } from '../../src/disk/request-codec.js';
 import type { Request } from '../../src/disk/request-codec.js';
 import { noopListener } from '../support/applier-helpers.js';
-import { Counter } from '../support/counter.js';
+import { Counter } from '../support/counter-machine.js';
 import { memberEntry } from '../support/entries.js';
 import { setCommand } from '../support/test-cluster.js';
 

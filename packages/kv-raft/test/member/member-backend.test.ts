@@ -10,7 +10,7 @@ import type { ProposalOutcome } from '../../src/member/common/backend.js';
 import { RaftStats } from '../../src/member/raft/raft-stats.js';
 import type { ReadOutcome } from '../../src/member/requests/read-barrier.js';
 import { noopListener } from '../support/applier-helpers.js';
-import { addCommand } from '../support/counter.js';
+import { addCommand } from '../support/counter-machine.js';
 import { entry, makeHardState, identity, memberEntry } from '../support/entries.js';
 import { setCommand } from '../support/test-cluster.js';
 

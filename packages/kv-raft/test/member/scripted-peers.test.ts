@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { entryLevel } from '../../src/disk/entry-level.js';
 import { encodeRequest } from '../../src/disk/request-codec.js';
 import { Applier } from '../../src/member/state/applier.js';
-import { Counter, addCommand } from '../support/counter.js';
+import { Counter, addCommand } from '../support/counter-machine.js';
 import { noopListener, takeSnapshot } from '../support/applier-helpers.js';
 import { counterEntry, removalEntry, setEntry } from '../support/entries.js';
 import { MemberHarness, bootstrapEntries } from '../support/member-harness.js';

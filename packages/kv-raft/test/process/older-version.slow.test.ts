@@ -6,7 +6,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { createMember } from '../../src/disk/data-dir.js';
 import { realDiskFs } from '../../src/disk/disk-fs.js';
 import { encodeRequest } from '../../src/disk/request-codec.js';
-import { addCommand } from '../support/counter.js';
+import { addCommand } from '../support/counter-machine.js';
 import { makeHardState, memberEntry } from '../support/entries.js';
 import { createMemberConfigs, spawnEtcd2 } from '../support/etcd2.js';
 import type { MemberConfig, Etcd2 } from '../support/etcd2.js';

@@ -2,7 +2,7 @@
 import type { Entry, HardState } from '@corral/raft';
 import { encodeChangeContext } from '../../src/member/state/members.js';
 import { encodeRequest } from '../../src/disk/request-codec.js';
-import { addCommand } from './counter.js';
+import { addCommand } from './counter-machine.js';
 
 export const identity = { clusterId: 'c1', memberId: 'a1' };
 

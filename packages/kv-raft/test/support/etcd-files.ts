@@ -4,7 +4,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { extendCrc32c } from '@corral/kit';
 import { segmentName } from '../../src/disk/segment.js';
-import { frameRecord, encodeMessage } from '../../src/etcd-data/write-log.js';
+import { frameRecord, encodeMessage } from '../../src/etcd-data/log-writer.js';
 
 export { encodeMessage };
 

@@ -6,7 +6,7 @@ import { errorMessage } from '@corral/kit';
 import { pathExists, resolveInRoot } from '../files/root-paths.js';
 import type { Unit } from '../files/unit-file.js';
 import type { Account } from '../processes/accounts.js';
-import { ExecError } from '../processes/cannot-run.js';
+import { ExecError } from '../processes/exec-error.js';
 import type { OptionValues } from './option-values.js';
 
 export type ServiceDirectory = {

@@ -2,7 +2,7 @@
 // systemd.exec(5))
 import { readNodeFile } from '../files/size-limit.js';
 import { pathExists, resolveInRoot } from '../files/root-paths.js';
-import { ExecError } from './cannot-run.js';
+import { ExecError } from './exec-error.js';
 
 export type Account = {
   readonly name: string;

@@ -5,7 +5,7 @@ import { closeSync, constants, openSync } from 'node:fs';
 import type { Duplex } from 'node:stream';
 import { errorMessage } from '@corral/kit';
 import type { Account } from './accounts.js';
-import { ExecError } from './cannot-run.js';
+import { ExecError } from './exec-error.js';
 import { openNotifySocket } from './notify-socket.js';
 import type { NotifySocket } from './notify-socket.js';
 import { listPids, findInvocationProcesses, readParentAndGroup } from './process-table.js';

@@ -19,7 +19,7 @@ import type { ServiceDirectory } from '../options/service-directories.js';
 import { stdioFiles } from '../options/service-stdio.js';
 import { accountEnvironment, findAccount } from '../processes/accounts.js';
 import type { Account } from '../processes/accounts.js';
-import { ExecError } from '../processes/cannot-run.js';
+import { ExecError } from '../processes/exec-error.js';
 import type { ProcessRequest } from '../processes/processes.js';
 
 /** Translates the paths, arguments and environment in a unit file to their equivalents on the host. */

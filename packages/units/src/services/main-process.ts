@@ -13,7 +13,7 @@ import type { NotifySocket } from '../processes/notify-socket.js';
 import type { ListedProcess } from '../processes/process-table.js';
 import type { ProcessExit, Processes } from '../processes/processes.js';
 import type { CommandBuilder } from './command-builder.js';
-import { CommandFailedError, StartupProtocolError } from './command-failed.js';
+import { CommandFailedError, StartupProtocolError } from './command-errors.js';
 import type { ServiceCommands } from './service-commands.js';
 import type { ServiceProcesses } from './service-processes.js';
 

@@ -7,7 +7,7 @@ import { UnitError } from '../files/unit-file.js';
 import type { Service } from '../options/service.js';
 import type { ProcessExit, Processes } from '../processes/processes.js';
 import type { CommandBuilder } from './command-builder.js';
-import { CommandFailedError, describeExit, errorToResult } from './command-failed.js';
+import { CommandFailedError, describeExit, errorToResult } from './command-errors.js';
 import { MainProcess } from './main-process.js';
 import { isCleanExit, mayRestart, exitToResult } from './restart-policy.js';
 import type { ServiceResult, StartLimit } from './restart-policy.js';

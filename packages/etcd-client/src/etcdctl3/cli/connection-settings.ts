@@ -3,7 +3,7 @@
 import { createDialMap, dialVariable, errorMessage, readClientTls } from '@corral/kit';
 import { discoverEndpoints, splitUser } from '../../command-line/connection.js';
 import type { EtcdClientOptions } from '../../sender.js';
-import { ExitError, badArguments } from './exit.js';
+import { ExitError, badArguments } from './exit-error.js';
 import type { Io } from '../../command-line/io.js';
 import type { Flags } from './flags.js';
 

@@ -1,6 +1,6 @@
 // The context that v3 commands receive. Keys, values and printed output are byte strings, with one
 // character per byte.
-import type { BothAccounts } from '../../both-apis/both-accounts.js';
+import type { BothAccounts } from '../../both-apis/dual-api-accounts.js';
 import type { CallOptions } from '../../sender.js';
 import type { Etcd3Caller } from '../../v3/caller.js';
 import type { Endpoint } from './connection-settings.js';

@@ -1,7 +1,7 @@
 // The output formats of the v3 etcdctl. Each command provides a renderer for every format that it
 // supports.
 import type { MessageType, ResponseHeader, Sparse, keyValue, MessageOf } from '@corral/etcd3';
-import { ExitError } from './exit.js';
+import { ExitError } from './exit-error.js';
 import { goJson } from '../go-format/go-json.js';
 import { formatHex, quote } from '../go-format/go-text.js';
 

@@ -3,7 +3,7 @@
 // strconv).
 import { parseGoBoolean, parseGoDuration } from '@corral/kit';
 import { fromByteString } from '../../command-line/bytes.js';
-import { ExitError, badArguments } from './exit.js';
+import { ExitError, badArguments } from './exit-error.js';
 import { unquote } from '../go-format/go-text.js';
 
 export type FlagKind = 'bool' | 'text' | 'int' | 'duration';

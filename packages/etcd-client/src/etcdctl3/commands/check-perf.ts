@@ -3,7 +3,7 @@
 import { randomBytes } from 'node:crypto';
 import { endOfPrefix } from '../../v3/bytes.js';
 import { toByteString } from '../../command-line/bytes.js';
-import { ExitError } from '../cli/exit.js';
+import { ExitError } from '../cli/exit-error.js';
 import type { Context } from '../cli/context.js';
 
 const loads: Readonly<Record<string, { readonly rate: number; readonly clients: number }>> = {

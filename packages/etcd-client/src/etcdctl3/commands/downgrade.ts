@@ -2,7 +2,7 @@
 import { rpcs } from '@corral/etcd3';
 import type { Context } from '../cli/context.js';
 import { messageRenderers } from '../cli/display.js';
-import { badArguments } from '../cli/exit.js';
+import { badArguments } from '../cli/exit-error.js';
 
 const actions = { validate: 0, enable: 1, cancel: 2 };
 

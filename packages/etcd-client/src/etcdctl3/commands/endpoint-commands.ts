@@ -6,7 +6,7 @@ import type { ResponseOf } from '../../v3/caller.js';
 import { parseEndpoint } from '../cli/connection-settings.js';
 import type { Endpoint } from '../cli/connection-settings.js';
 import { errorText } from '../../command-line/error-text.js';
-import { ExitError, badArguments } from '../cli/exit.js';
+import { ExitError, badArguments } from '../cli/exit-error.js';
 import type { Context } from '../cli/context.js';
 import { fieldLine, headerFields, messageRenderers, tableRenderers } from '../cli/display.js';
 import { parseMemberId, requireSingleArg } from '../cli/flags.js';

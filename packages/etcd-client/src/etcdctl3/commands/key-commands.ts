@@ -4,7 +4,7 @@ import { rpcs } from '@corral/etcd3';
 import { endOfPrefix } from '../../v3/bytes.js';
 import type { RequestOf, ResponseOf } from '../../v3/caller.js';
 import { toByteString } from '../../command-line/bytes.js';
-import { ExitError, badArguments } from '../cli/exit.js';
+import { ExitError, badArguments } from '../cli/exit-error.js';
 import type { Context } from '../cli/context.js';
 import type { Renderers, Display } from '../cli/display.js';
 import { fieldLine, headerFields, messageRenderers, keyValueFields } from '../cli/display.js';

@@ -3,7 +3,7 @@ import { failures, rpcs } from '@corral/etcd3';
 import type { MessageType, ResponseHeader } from '@corral/etcd3';
 import { responseHeader } from '@corral/etcd3';
 import { errorText } from '../../command-line/error-text.js';
-import { ExitError, badArguments } from '../cli/exit.js';
+import { ExitError, badArguments } from '../cli/exit-error.js';
 import type { Context } from '../cli/context.js';
 import type { Renderers } from '../cli/display.js';
 import { fieldLine, headerFields, messageRenderers } from '../cli/display.js';

@@ -6,7 +6,7 @@ import { Lease } from '../../v3/lease.js';
 import { enqueueAndWait } from '../../v3/lock.js';
 import { waitForChange } from '../../v3/watch.js';
 import { toByteString, fromByteString } from '../../command-line/bytes.js';
-import { ExitError, badArguments } from '../cli/exit.js';
+import { ExitError, badArguments } from '../cli/exit-error.js';
 import type { Context } from '../cli/context.js';
 import { rangeRenderers } from './key-commands.js';
 import { formatExitStatus, formatExecError } from '../go-format/program-exit.js';

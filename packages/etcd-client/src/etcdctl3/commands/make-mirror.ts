@@ -6,7 +6,7 @@ import type { RequestOf } from '../../v3/caller.js';
 import { watchResponses } from '../../v3/watch.js';
 import { toByteString } from '../../command-line/bytes.js';
 import { readTlsOptions } from '../cli/connection-settings.js';
-import { ExitError, badArguments } from '../cli/exit.js';
+import { ExitError, badArguments } from '../cli/exit-error.js';
 import { requireSingleArg } from '../cli/flags.js';
 import type { Context } from '../cli/context.js';
 

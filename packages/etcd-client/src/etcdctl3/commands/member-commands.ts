@@ -2,7 +2,7 @@
 import { rpcs } from '@corral/etcd3';
 import type { Member, ResponseHeader } from '@corral/etcd3';
 import { toByteString } from '../../command-line/bytes.js';
-import { ExitError, badArguments } from '../cli/exit.js';
+import { ExitError, badArguments } from '../cli/exit-error.js';
 import type { Context } from '../cli/context.js';
 import { fieldLine, headerFields, messageRenderers, tableRenderers } from '../cli/display.js';
 import { parseMemberId, requireSingleArg } from '../cli/flags.js';

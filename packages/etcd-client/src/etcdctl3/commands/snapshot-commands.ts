@@ -3,12 +3,12 @@
 import { open, rename, rm } from 'node:fs/promises';
 import { DatabaseReader, failures, summarizeDatabase } from '@corral/etcd3';
 import { errorMessage, systemErrorCode } from '@corral/kit';
-import { formatStartError, storeProgram } from '../../command-line/store-program.js';
+import { formatStartError, storeProgram } from '../../command-line/etcd2-executable.js';
 import { isEtcd3Failure } from '../../v3/errors.js';
 import { monitoredStream } from '../../v3/monitored-stream.js';
 import { commandFlags } from '../cli/command-table.js';
 import { errorText } from '../../command-line/error-text.js';
-import { ExitError } from '../cli/exit.js';
+import { ExitError } from '../cli/exit-error.js';
 import { requireSingleArg } from '../cli/flags.js';
 import type { Context } from '../cli/context.js';
 import { fieldLine, tableRenderers } from '../cli/display.js';

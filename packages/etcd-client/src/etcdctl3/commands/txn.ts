@@ -7,7 +7,7 @@ import type { RequestOf, ResponseOf } from '../../v3/caller.js';
 import { fromByteString } from '../../command-line/bytes.js';
 import { inputBytesMax } from '../../command-line/io.js';
 import { commandFlags } from '../cli/command-table.js';
-import { ExitError, badArguments } from '../cli/exit.js';
+import { ExitError, badArguments } from '../cli/exit-error.js';
 import type { Context } from '../cli/context.js';
 import type { Renderers, Display } from '../cli/display.js';
 import { fieldLine, headerFields, messageRenderers } from '../cli/display.js';

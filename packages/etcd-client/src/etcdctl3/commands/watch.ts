@@ -7,7 +7,7 @@ import { Etcd3ApiError } from '../../v3/errors.js';
 import { watchResponses } from '../../v3/watch.js';
 import { toByteString, fromByteString } from '../../command-line/bytes.js';
 import { commandFlags } from '../cli/command-table.js';
-import { ExitError, badArguments } from '../cli/exit.js';
+import { ExitError, badArguments } from '../cli/exit-error.js';
 import type { Context } from '../cli/context.js';
 import type { Renderers, Display } from '../cli/display.js';
 import { headerFields, messageRenderers, keyValueFields } from '../cli/display.js';

@@ -37,13 +37,13 @@ import { handleStatus } from './admin/status-routes.js';
 import type { V3Routes } from './http/v3-service.js';
 import { rejectOversizedHead } from './http/request-limits.js';
 import { noLimits } from '../../config/limits.js';
-import { isWatch } from './http/watch-reader.js';
+import { isWatch } from './http/response-stream.js';
 import { Watches } from './keys/watches.js';
 import type { RequestLimits } from '../../config/limits.js';
 import type { AuthRoutes } from './auth/auth-routes.js';
 import type { StatusOptions } from './admin/status-routes.js';
 import type { Profiling } from './admin/pprof-routes.js';
-import type { WatchReader } from './http/watch-reader.js';
+import type { WatchReader } from './http/response-stream.js';
 
 export type AppOptions = {
   readonly backend: Backend;

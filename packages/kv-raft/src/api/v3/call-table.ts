@@ -13,7 +13,7 @@ import { maintenanceCalls } from './calls/maintenance-calls.js';
 import { SnapshotStream } from './calls/snapshot-call.js';
 import type { V3Member } from './calls/v3-member.js';
 import type { Watches } from './calls/watches.js';
-import type { WebTokens } from './calls/web-tokens.js';
+import type { WebTokens } from './calls/jwt.js';
 import { ObserveStream } from './locks/observe-call.js';
 import { electionCalls, lockCalls } from './locks/queue-calls.js';
 import { Queue } from './locks/queue.js';

@@ -9,7 +9,7 @@ import { entryLevel, v3Requirement } from '../../../src/disk/entry-level.js';
 import { encodeRequest } from '../../../src/disk/request-codec.js';
 import type { Request } from '../../../src/disk/request-codec.js';
 import { noopListener } from '../../support/applier-helpers.js';
-import { Counter, addCommand } from '../../support/counter.js';
+import { Counter, addCommand } from '../../support/counter-machine.js';
 import { memberEntry } from '../../support/entries.js';
 import { startCluster, waitUntilHealthy } from '../../support/test-cluster.js';
 import type { TestCluster, TestMember } from '../../support/test-cluster.js';

@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import type { MemberOutcome, WriteOutcome } from '../../../src/member/common/backend.js';
 import type { PeerAddress } from '../../../src/peer/transport.js';
-import { Counter, slowAddCommand } from '../../support/counter.js';
+import { Counter, slowAddCommand } from '../../support/counter-machine.js';
 import { makeHardState, memberEntry } from '../../support/entries.js';
 import { MemoryNetwork } from '../../support/memory-network.js';
 import { MemorySnapshots } from '../../support/memory-snapshots.js';

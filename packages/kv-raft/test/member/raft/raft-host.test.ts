@@ -1,6 +1,6 @@
 // Tests when `RaftHost` runs and when it yields.
 import { expect, it, onTestFinished } from 'vitest';
-import { Counter, slowAddCommand } from '../../support/counter.js';
+import { Counter, slowAddCommand } from '../../support/counter-machine.js';
 import { TestCluster, waitForPublishedNames, runEventLoop } from '../../support/test-cluster.js';
 
 it('handles pending input before overdue ticks, so that a stall causes no election', async () => {

@@ -12,7 +12,7 @@ import {
 } from '../../../src/member/requests/failover.js';
 import type { FailoverDependencies } from '../../../src/member/requests/failover.js';
 import { encodeRequest } from '../../../src/disk/request-codec.js';
-import { Counter, addCommand } from '../../support/counter.js';
+import { Counter, addCommand } from '../../support/counter-machine.js';
 import { startCluster, waitForPublishedNames, runEventLoop } from '../../support/test-cluster.js';
 import type { TestCluster, TestMember } from '../../support/test-cluster.js';
 

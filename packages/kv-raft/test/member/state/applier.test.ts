@@ -8,7 +8,7 @@ import { encodeRequest } from '../../../src/disk/request-codec.js';
 import { noopListener, takeSnapshot } from '../../support/applier-helpers.js';
 import type { V3Command } from '../../../src/disk/request-codec.js';
 import { StateReader } from '../../../src/disk/state-snapshot.js';
-import { Counter, addCommand, slowAddCommand } from '../../support/counter.js';
+import { Counter, addCommand, slowAddCommand } from '../../support/counter-machine.js';
 import { setEntry } from '../../support/entries.js';
 import { setCommand } from '../../support/test-cluster.js';
 

@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest';
 import { Applier } from '../../../src/member/state/applier.js';
 import { encodeRequest } from '../../../src/disk/request-codec.js';
 import { noopListener, takeSnapshot } from '../../support/applier-helpers.js';
-import { Counter, addCommand, slowAddCommand } from '../../support/counter.js';
+import { Counter, addCommand, slowAddCommand } from '../../support/counter-machine.js';
 import { memberEntry, setEntry } from '../../support/entries.js';
 import { startCluster, waitForPublishedNames } from '../../support/test-cluster.js';
 import type { TestCluster, TestMember } from '../../support/test-cluster.js';

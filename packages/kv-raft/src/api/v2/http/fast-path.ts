@@ -11,8 +11,8 @@ import { FastPathParser } from '@corral/kit';
 import type { Clock, FastPathRequest } from '@corral/kit';
 import { unchunkedBytesMax } from './responses.js';
 import type { BufferedResponse } from './responses.js';
-import { SocketReader } from './watch-reader.js';
-import type { WatchReader } from './watch-reader.js';
+import { SocketReader } from './response-stream.js';
+import type { WatchReader } from './response-stream.js';
 
 export interface FastPathHandler {
   /**

@@ -27,8 +27,8 @@ import type { BufferedResponse, ApiError } from '../http/responses.js';
 import { checkKeyLimits, tooLargeError } from '../http/request-limits.js';
 import type { RequestLimits } from '../../../config/limits.js';
 import { identifySender } from '../http/sender.js';
-import { ResponseReader, markAsWatch } from '../http/watch-reader.js';
-import type { WatchReader } from '../http/watch-reader.js';
+import { ResponseReader, markAsWatch } from '../http/response-stream.js';
+import type { WatchReader } from '../http/response-stream.js';
 import type { Watches } from './watches.js';
 
 export type KeysOptions = {

@@ -4,7 +4,7 @@
 import type { Clock } from '@corral/kit';
 import type { Listing } from '@corral/store';
 import type { ListingRenderer } from '../encoding/render.js';
-import type { WatchReader } from '../http/watch-reader.js';
+import type { WatchReader } from '../http/response-stream.js';
 
 /**
  * The length of a chunk. Longer strings would go to V8's large object space, where allocation is

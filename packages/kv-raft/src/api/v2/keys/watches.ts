@@ -9,7 +9,7 @@ import type { KeyParams } from './keys-params.js';
 import { renderEvent } from '../encoding/render.js';
 import { apiErrorResponse, failureError, fromStoreError, stateHeaders } from '../http/responses.js';
 import type { BufferedResponse } from '../http/responses.js';
-import type { WatchReader } from '../http/watch-reader.js';
+import type { WatchReader } from '../http/response-stream.js';
 
 type OpenWatch = {
   readonly reader: WatchReader;

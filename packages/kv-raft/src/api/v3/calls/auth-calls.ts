@@ -15,7 +15,7 @@ import type { V3Member } from './v3-member.js';
 import { authChangeNames } from '../machine/auth-changes.js';
 import type { AuthChangeName } from '../machine/auth-changes.js';
 import type { Caller } from './callers.js';
-import type { WebTokens } from './web-tokens.js';
+import type { WebTokens } from './jwt.js';
 
 const tokenLength = 16;
 const tokenAlphabet = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ';

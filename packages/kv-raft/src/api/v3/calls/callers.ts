@@ -5,7 +5,7 @@ import { anonymous } from '@corral/mvcc';
 import { identifySender } from '../../v2/http/sender.js';
 import { etcdError, throwIfRejected } from './errors.js';
 import type { Tokens } from '../machine/tokens.js';
-import type { WebTokens } from './web-tokens.js';
+import type { WebTokens } from './jwt.js';
 
 export type Caller = {
   readonly metadata: { get(name: string): string | undefined };

@@ -6,10 +6,10 @@ import type { Backend, ProposalOutcome } from '../../../member/common/backend.js
 import type { V3Command } from '../../../disk/request-codec.js';
 import { Callers } from './callers.js';
 import type { Caller } from './callers.js';
-import type { WebTokens } from './web-tokens.js';
+import type { WebTokens } from './jwt.js';
 import { wrapWithSender } from '../machine/commands.js';
 import { V3Counts } from './counts.js';
-import { StoreTimes } from './store-times.js';
+import { StoreTimes } from './store-durations.js';
 import { defaultV3Limits } from '../../../config/limits.js';
 import type { V3Limits } from '../../../config/limits.js';
 import { raftError, etcdError } from './errors.js';

@@ -16,7 +16,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { FastPath } from '../../../../src/api/v2/http/fast-path.js';
 import type { FastPathHandler } from '../../../../src/api/v2/http/fast-path.js';
 import type { BufferedResponse } from '../../../../src/api/v2/http/responses.js';
-import type { WatchReader } from '../../../../src/api/v2/http/watch-reader.js';
+import type { WatchReader } from '../../../../src/api/v2/http/response-stream.js';
 import { randomRequest } from '../../../fuzz/requests.js';
 import type { RawRequest } from '../../../support/exchange.js';
 import { startSingleMember } from '../../../support/member.js';

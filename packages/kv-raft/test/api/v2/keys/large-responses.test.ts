@@ -7,7 +7,7 @@ import { describe, expect, it } from 'vitest';
 import { LargeResponses } from '../../../../src/api/v2/keys/large-responses.js';
 import type { LargeResponse } from '../../../../src/api/v2/keys/large-responses.js';
 import { ListingRenderer } from '../../../../src/api/v2/encoding/render.js';
-import type { WatchReader } from '../../../../src/api/v2/http/watch-reader.js';
+import type { WatchReader } from '../../../../src/api/v2/http/response-stream.js';
 import { exchange, get } from '../../../support/exchange.js';
 import { serveBackend } from '../../../support/fake-backend.js';
 

@@ -1,7 +1,10 @@
 // The counting and logging of slow requests.
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
-import { StoreTimes, createSlowRequestLogger } from '../../../../src/api/v3/calls/store-times.js';
+import {
+  StoreTimes,
+  createSlowRequestLogger,
+} from '../../../../src/api/v3/calls/store-durations.js';
 import { commandType } from '../../../../src/api/v3/machine/commands.js';
 
 it('counts every slow request, and logs at most one line per second', async () => {

@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { resolveProgram } from '../../src/command-line/store-program.js';
+import { resolveProgram } from '../../src/command-line/etcd2-executable.js';
 import { createTempDir } from '../support/fakes.js';
 
 it("finds the store's executable next to etcdctl", () => {

@@ -1,6 +1,6 @@
 // Describes how a unit's command ended, both as human-readable text and as a systemd result.
 import { UnitError } from '../files/unit-file.js';
-import { ExecError } from '../processes/cannot-run.js';
+import { ExecError } from '../processes/exec-error.js';
 import type { ProcessExit } from '../processes/processes.js';
 import { exitToResult } from './restart-policy.js';
 import type { ServiceResult } from './restart-policy.js';

@@ -12,7 +12,7 @@ import { authCalls } from '../../../../src/api/v3/calls/auth-calls.js';
 import { Callers } from '../../../../src/api/v3/calls/callers.js';
 import type { Caller } from '../../../../src/api/v3/calls/callers.js';
 import { Tokens } from '../../../../src/api/v3/machine/tokens.js';
-import { WebTokens } from '../../../../src/api/v3/calls/web-tokens.js';
+import { WebTokens } from '../../../../src/api/v3/calls/jwt.js';
 import { V3Machine } from '../../../../src/api/v3/machine/v3-machine.js';
 import type { V3Member } from '../../../../src/api/v3/calls/v3-member.js';
 import { Passwords } from '../../../../src/auth/passwords.js';
