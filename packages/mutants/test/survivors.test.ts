@@ -1,5 +1,5 @@
 // The changes that a source can suffer: which there are, and that each of them can be awake alone.
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { runInThisContext } from 'node:vm';
@@ -7,6 +7,7 @@ import { describe, expect, it } from 'vitest';
 import { keyOfChange, readAccepted, textOfChange } from '../src/survivors/accepted.js';
 import { changesOf, countingSteps } from '../src/survivors/changes.js';
 import { EndOfTry, Switch } from '../src/survivors/switch.js';
+import { repository } from '../src/trial/plant.js';
 
 /** The result of a function of plain JavaScript, unchanged and with each of its changes. */
 function resultsOf(source: string, ...words: readonly unknown[]): Record<string, unknown> {
@@ -104,4 +105,16 @@ it('accepted changes are known by the text of their line', () => {
   } finally {
     rmSync(folder, { recursive: true });
   }
+});
+
+it('every accepted survivor quotes a line that its source file still has', () => {
+  const accepted = readAccepted(join(repository, 'packages/mutants/accepted-survivors.txt'));
+
+  const outdated = accepted.filter(({ file, key }) => {
+    const lines = readFileSync(join(repository, file), 'utf8').split('\n');
+    return !lines.some((line) => line.trim() === key.split('\n')[1]);
+  });
+
+  expect(accepted.length).toBeGreaterThan(0);
+  expect(outdated.map(({ key }) => key)).toEqual([]);
 });
