@@ -388,7 +388,7 @@ it('prints version 2.3.8, and prints help when no command is given', async () =>
   expect(await runCorralV2(['help'])).toEqual(await runCorralV2(['-h']));
 });
 
-it('exits with 3 on an unknown command, without printing an internal error code', async () => {
+it('exits with 3 on an unknown command, without printing the code E_ETCDCTL_EXIT', async () => {
   const result = await runCorralV2(['exec'], { endpoints: 'http://127.0.0.1:1' });
 
   expect(result).toEqual({ stdout: '', stderr: "No help topic for 'exec'\n", code: 3 });

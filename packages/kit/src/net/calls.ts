@@ -1,5 +1,5 @@
 // RPC between programs on one machine, over a Unix socket. The caller sends one line of JSON with
-// the method and its parameters. The server responds with lines of JSON: any events, then the
+// the method and its parameters. The server responds with lines of JSON: the events, then the
 // result or an error. The caller cancels a call by closing the connection. Other versions of Corral
 // use this protocol too, so the line formats must not change.
 //

@@ -25,7 +25,7 @@
 //   {a*3000}          3,000 times the character a
 
 export type Step = {
-  /** The lines of the request: any `~` notes, the `>` request line, and its `+` headers. */
+  /** The lines of the request: its `~` notes, the `>` request line, and its `+` headers. */
   readonly request: readonly string[];
   readonly response: readonly string[];
 };

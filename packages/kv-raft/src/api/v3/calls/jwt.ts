@@ -1,4 +1,4 @@
-// JSON Web Tokens in etcd's format (RFC 7519; etcd's auth/jwt.go). They are stateless: any member
+// JSON Web Tokens in etcd's format (RFC 7519; etcd's auth/jwt.go). They are stateless, so any member
 // that has the key accepts them.
 import {
   constants,
