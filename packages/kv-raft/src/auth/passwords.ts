@@ -23,7 +23,7 @@ export class Passwords {
   readonly #cost: number;
   /**
    * A hash that no password matches. It is used for nonexistent users, so that their logins take as
-   * long as any other.
+   * long as every other.
    */
   readonly #dummyHash: string;
   /**
