@@ -12,7 +12,7 @@ import { commands } from './command-table.js';
 import { runExecWatch } from './exec-watch.js';
 import { EtcdctlUsageError, parseCommandLine, readDuration } from './flags.js';
 import type { ParsedCommandLine } from './flags.js';
-import { commandHelp, globalHelp, version } from './help.js';
+import { commandHelp, globalHelp, noSuchTopicError, requestedHelp, version } from './help.js';
 import { runImport } from './import.js';
 import { readEndpoints, readTls } from './connection-settings.js';
 import { runKeyCommand } from './key-commands.js';
@@ -21,7 +21,6 @@ import { runClusterHealth, runMember } from './member-commands.js';
 import { EtcdctlExitError } from './context.js';
 import type { CommandContext } from './context.js';
 import { isUnavailable, lacksV2, unavailableText } from './unavailable.js';
-import { noSuchTopicError, requestedHelp } from './requested-help.js';
 
 /**
  * Thrown if the initial endpoint sync finds that the cluster has no v2 API. The command itself has

@@ -7,7 +7,7 @@ import { commandFlags, lookUpCommand, isOffline } from '../etcdctl3/cli/command-
 import { findCommand } from '../etcdctl3/cli/find-command.js';
 import { parseArgs } from '../etcdctl3/cli/flags.js';
 import { globalFlags, helpFlag } from '../etcdctl3/cli/global-flags.js';
-import { requestedHelp } from './requested-help.js';
+import { requestedHelp } from './help.js';
 
 /** Values of ETCDCTL_API. */
 export type Api = '2' | '3';
