@@ -13,9 +13,8 @@ import { machineResources } from './machines.js';
 import { RecentStops } from './recent-stops.js';
 import { errorResponse } from './resource.js';
 import type { ApiResponse, ApiRequest, Method, Resource } from './resource.js';
-import { Snapshots } from './snapshots.js';
+import { Snapshots, isUnavailable } from './snapshots.js';
 import { stateResources } from './states.js';
-import { isUnavailable } from './unavailable.js';
 import { unitResources } from './units.js';
 
 export type FleetApiOptions = {

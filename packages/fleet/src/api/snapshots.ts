@@ -1,10 +1,10 @@
 // Provides the registry snapshots that serve API reads. Every read takes a new snapshot. The last
 // one is kept for clients that prefer stale data to an error.
+import { ClientError, EtcdApiError } from '@corral/etcd-client';
 import type { Clock } from '@corral/kit';
 import type { Registry } from '../registry/registry.js';
 import type { Snapshot } from '../model/snapshot.js';
 import type { ApiRequest, ApiResponse } from './resource.js';
-import { isUnavailable } from './unavailable.js';
 
 export class Snapshots {
   readonly #registry: Pick<Registry, 'snapshot'>;
@@ -40,4 +40,12 @@ export class Snapshots {
       return { ...(await buildResponse(snapshot)), headers: { Age: String(age) } };
     }
   }
+}
+
+/** Recognizes the registry errors that mean that etcd is currently unavailable. */
+export function isUnavailable(error: unknown): boolean {
+  // etcd's error codes 300 to 399 are Raft errors, such as having no leader.
+  if (error instanceof EtcdApiError) return error.errorCode >= 300 && error.errorCode < 400;
+  const codes = ['E_NO_ENDPOINT', 'E_UNKNOWN_OUTCOME'];
+  return error instanceof ClientError && codes.includes(error.code);
 }
