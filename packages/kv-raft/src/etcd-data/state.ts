@@ -13,6 +13,7 @@ import type { V3Machine } from '../api/v3/machine/v3-machine.js';
 import { clusterPrefix, keysPrefix } from '../member/common/backend.js';
 import type { Member } from '../member/common/backend.js';
 import { defaultWatchHistory } from '../config/limits.js';
+import type { MemberDirs } from '../disk/data-dir.js';
 import { Members, encodeChangeContext } from '../member/state/members.js';
 import { EtcdDataError, describeDecodeError } from './errors.js';
 import { corruptionAdvice, readEtcdLog } from './log-reader.js';
@@ -20,10 +21,8 @@ import type { EtcdEntry, EtcdLog } from './log-reader.js';
 import { readEtcdRequest } from './requests.js';
 import { readNewestEtcdSnapshot } from './snapshot-reader.js';
 
-export type EtcdDirs = { readonly dataDir: string; readonly walDir?: string | undefined };
-
 /** Returns the paths of a member's WAL and snapshot directories. */
-export function resolveMemberDirs({ dataDir, walDir }: EtcdDirs): {
+export function resolveMemberDirs({ dataDir, walDir }: MemberDirs): {
   readonly wal: string;
   readonly snap: string;
 } {
@@ -150,7 +149,7 @@ export function formatEtcdName({ version }: Pick<EtcdData, 'version'>): string {
  * Throws EtcdDataError.
  */
 export async function readEtcdData(
-  dirs: EtcdDirs,
+  dirs: MemberDirs,
   logger: Logger,
   readV3?: ReadV3,
 ): Promise<EtcdData> {
@@ -172,7 +171,7 @@ export async function readEtcdData(
 }
 
 async function readFiles(
-  dirs: EtcdDirs,
+  dirs: MemberDirs,
   logger: Logger,
   readV3: ReadV3 | undefined,
 ): Promise<EtcdData> {
@@ -284,7 +283,7 @@ function withUpgradeHint(error: unknown): unknown {
   return new EtcdDataError(error.code, `${error.message}. ${hint}`, { details: error.details });
 }
 
-function rejectNewerVersion({ dataDir }: EtcdDirs, version: string | undefined): void {
+function rejectNewerVersion({ dataDir }: MemberDirs, version: string | undefined): void {
   const [major = 0, minor = 0] = (version ?? '').split('.').map(Number);
   if (
     major < newestSupportedVersion.major ||
