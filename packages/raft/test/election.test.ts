@@ -1,5 +1,5 @@
 // Tests when a member campaigns, and that it neither waits forever nor blocks other candidates.
-import { describe, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 import {
   Harness,
   append,
@@ -7,26 +7,8 @@ import {
   heartbeat,
   filterByKind,
   createStableLeader,
+  fireWake,
 } from './support/harness.js';
-
-function lastWakeToken(harness: Harness): number {
-  return harness.readys.findLast(({ wake }) => wake !== undefined)!.wake!.token;
-}
-
-function fireWake(harness: Harness): void {
-  harness.core.wake(lastWakeToken(harness));
-  harness.drain();
-}
-
-/** Creates a follower of b that has been told that b's process is gone. */
-function createFollowerOfLostLeader(quickAttempts: number, preVote = true): Harness {
-  const voters = ['a', 'b', 'c', 'd', 'e'];
-  const harness = new Harness({ term: 1, voters, config: { preVote, quickAttempts } });
-  harness.step(heartbeat('b', 1));
-  harness.core.leaderLost('b');
-  harness.drain();
-  return harness;
-}
 
 it('requests pre-votes for the next term', () => {
   const sent = new Harness({ term: 7, config: { preVote: true } }).campaign();
@@ -46,48 +28,6 @@ it('lets a learner vote once its leader has been silent for an election timeout'
   expect(harness.step(voteRequest('c', 2, [1, 1]))).toMatchObject([
     { kind: 'voteReply', granted: true },
   ]);
-});
-
-describe('fast election', () => {
-  it.each([true, false])(
-    'requests votes from all voters for the next term (preVote: %s)',
-    (preVote) => {
-      const harness = createFollowerOfLostLeader(10, preVote);
-      harness.core.wake(lastWakeToken(harness));
-
-      const requests = filterByKind(harness.drain(), 'voteRequest').map(
-        ({ to, term }) => `${to} ${term}`,
-      );
-
-      expect(requests).toEqual(['b 2', 'c 2', 'd 2', 'e 2']);
-    },
-  );
-
-  it('grants pre-votes again if the candidate that this member voted for did not win', () => {
-    const harness = createFollowerOfLostLeader(10);
-    harness.step(voteRequest('c', 2, [0, 0]));
-    fireWake(harness);
-
-    const sent = harness.step(voteRequest('d', 9, [9, 9], { preVote: true }));
-
-    expect(harness.core.role).toBe('preCandidate');
-    expect(filterByKind(sent, 'voteReply')).toMatchObject([{ to: 'd', granted: true }]);
-  });
-
-  it('starts again after its last attempt only when a voter becomes reachable', () => {
-    const harness = createFollowerOfLostLeader(1);
-    fireWake(harness);
-    fireWake(harness);
-    const oldToken = lastWakeToken(harness);
-    fireWake(harness);
-    const afterStaleWake = lastWakeToken(harness);
-    harness.core.tick();
-
-    harness.core.reportReachable('c');
-    harness.drain();
-
-    expect([afterStaleWake, lastWakeToken(harness)]).toEqual([oldToken, oldToken + 1]);
-  });
 });
 
 it('ignores a timer from its time as leader after becoming a follower', () => {

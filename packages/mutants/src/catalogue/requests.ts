@@ -63,7 +63,7 @@ export const requests: readonly Mutant[] = [
     from: 'core.uncommittedBytes + bytes > maxUncommittedBytes',
     to: 'core.uncommittedBytes + bytes > Infinity',
     judge: 'tests',
-    tests: 'raft/test/bounds.test.ts',
+    tests: 'raft/test/flow-control.test.ts',
     violates: /rejects proposals over the uncommitted bytes limit/,
   },
   {

@@ -198,3 +198,14 @@ export function filterByKind<Kind extends Message['kind']>(
     (message): message is Extract<Message, { kind: Kind }> => message.kind === kind,
   );
 }
+
+/** Returns the token of the last wake-up that the core requested. */
+export function lastWakeToken(harness: Harness): number {
+  return harness.readys.findLast(({ wake }) => wake !== undefined)!.wake!.token;
+}
+
+/** Fires the last wake-up that the core requested and drains the result. */
+export function fireWake(harness: Harness): void {
+  harness.core.wake(lastWakeToken(harness));
+  harness.drain();
+}
