@@ -122,10 +122,14 @@ function isLinkLocal(address: string): boolean {
 function guardedLookup(context: HttpContext): LookupFunction {
   return (host, options, done) => {
     context.lookup(host, { ...options, all: true }, (error, addresses) => {
-      const hasLinkLocal = error === null && addresses.some(({ address }) => isLinkLocal(address));
+      // Despite its type, `addresses` is undefined after an error.
+      if (error !== null) {
+        done(error, '', 4);
+        return;
+      }
       const [first] = addresses;
-      if (error !== null || hasLinkLocal)
-        done(error ?? forbiddenRedirectError(host, context), '', 4);
+      if (addresses.some(({ address }) => isLinkLocal(address)))
+        done(forbiddenRedirectError(host, context), '', 4);
       else if (options.all === true) done(null, addresses);
       else done(null, first?.address ?? '', first?.family);
     });
