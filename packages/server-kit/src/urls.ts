@@ -54,11 +54,21 @@ export type ListenAddress = {
   readonly secure: boolean;
 };
 
-/** Returns the host and port to listen on. A host name is left for the listener to resolve. */
+/**
+ * Returns the host and port to listen on. A host name is left for the listener to resolve. As in
+ * Go, an empty host means all interfaces.
+ */
 export function parseListenAddress(url: BaseUrl): ListenAddress {
-  const { hostname, port } = new URL(url.replace(/^https?:/, 'ws:'));
+  // `URL` normalizes the host, but rejects some that `parseUrl` accepts, such as an empty host or
+  // an IPv6 address with a zone.
+  const [, rawHost = '', rawPort = ''] = /\/\/(.*):(\d+)$/.exec(url) ?? [];
+  const wsUrl = url.replace(/^https?:/, 'ws:');
+  const { hostname, port } =
+    rawPort === '' || URL.canParse(wsUrl)
+      ? new URL(wsUrl)
+      : { hostname: rawHost.replace('%25', '%'), port: rawPort };
   return {
-    host: unbracketHost(hostname),
+    host: hostname === '' ? '0.0.0.0' : unbracketHost(hostname),
     port: Number(port === '' ? 80 : port),
     secure: url.startsWith('https:'),
   };

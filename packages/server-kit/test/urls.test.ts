@@ -64,6 +64,9 @@ describe('parseListenAddress', () => {
   it.each([
     ['http://[::1]:80', { host: '::1', port: 80, secure: false }],
     ['http://localhost:0', { host: 'localhost', port: 0, secure: false }],
+    ['http://:2379', { host: '0.0.0.0', port: 2379, secure: false }],
+    ['https://[fe80::1%25eth0]:1', { host: 'fe80::1%eth0', port: 1, secure: true }],
+    ['http://10.0.0.256:1', { host: '10.0.0.256', port: 1, secure: false }],
     ['https://0.0.0.0:443', { host: '0.0.0.0', port: 443, secure: true }],
   ])('parses %s', (url, address) => {
     expect(parseListenAddress(url)).toEqual(address);
