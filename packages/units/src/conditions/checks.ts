@@ -257,17 +257,19 @@ function matchesOsRelease(text: string, root: string): boolean {
  * share of time that tasks spent stalled on the resource. (proc(5))
  */
 function isPressureWithinLimit(resource: string, text: string): boolean {
-  const averageByPeriod: Readonly<Record<string, string>> = {
-    '10s': 'avg10',
-    '1min': 'avg60',
-    '5min': 'avg300',
-  };
+  const averageByPeriod = new Map([
+    ['10s', 'avg10'],
+    ['1min', 'avg60'],
+    ['5min', 'avg300'],
+  ]);
   const [, limit = '', period = '5min'] = /^(?:.*:)?([\d.]+)%(?:\/(\w+))?$/.exec(text) ?? [];
   try {
     const lines = readFileSync(`/proc/pressure/${resource}`, 'utf8').split('\n');
     const line =
       lines.find((candidate) => candidate.startsWith(resource === 'cpu' ? 'some' : 'full')) ?? '';
-    const average = new RegExp(`${averageByPeriod[period] ?? 'avg300'}=([\\d.]+)`).exec(line)?.[1];
+    const average = new RegExp(`${averageByPeriod.get(period) ?? 'avg300'}=([\\d.]+)`).exec(
+      line,
+    )?.[1];
     return Number(average ?? 0) <= Number(limit);
   } catch {
     // Like systemd, assume no pressure if the kernel does not report it.

@@ -117,11 +117,13 @@ export function expandWords(
   words: readonly string[],
   environment: Readonly<Record<string, string | undefined>>,
 ): string[] {
+  const valueOf = (name = ''): string =>
+    Object.hasOwn(environment, name) ? (environment[name] ?? '') : '';
   return words.flatMap((word) => {
     const variableMatch = /^\$([A-Za-z_]\w*)$/.exec(word);
-    if (variableMatch !== null) return splitLeniently(environment[variableMatch[1] ?? ''] ?? '');
+    if (variableMatch !== null) return splitLeniently(valueOf(variableMatch[1]));
     const expanded = word.replace(/\$\$|\$\{([A-Za-z_]\w*)\}/g, (match, name: string | undefined) =>
-      match === '$$' ? '$' : (environment[name ?? ''] ?? ''),
+      match === '$$' ? '$' : valueOf(name),
     );
     return [expanded];
   });

@@ -32,7 +32,8 @@ export const directoryOptions = directoryKinds.flatMap(([key]) => [key, `${key}M
 export function readDirectories(unit: Unit, values: OptionValues): readonly ServiceDirectory[] {
   const preserve = values.parseWith(
     'RuntimeDirectoryPreserve',
-    (text) => removalByPreserveValue[text],
+    (text) =>
+      Object.hasOwn(removalByPreserveValue, text) ? removalByPreserveValue[text] : undefined,
     Object.keys(removalByPreserveValue).join(', '),
   );
   return directoryKinds.flatMap(([key, base, variable]) => {

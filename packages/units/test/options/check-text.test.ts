@@ -54,3 +54,11 @@ describe('checkUnitText on valid units', () => {
     expect(checkUnitText('a.service', service('Environment=A=b'), false)).toEqual([]);
   });
 });
+
+it('reports RuntimeDirectoryPreserve=constructor like any other invalid value', () => {
+  const check = (value: string) =>
+    checkUnitText('a.service', service('ExecStart=/a', `RuntimeDirectoryPreserve=${value}`), true);
+
+  expect(check('maybe')).toMatchObject([{ line: 3 }]);
+  expect(check('constructor')).toMatchObject([{ line: 3 }]);
+});

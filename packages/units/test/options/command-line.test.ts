@@ -66,6 +66,8 @@ describe('variable expansion', () => {
     ['${NONE}', ['']],
     ['$X', ['a', 'b']],
     ['$NONE', []],
+    ['$constructor', []],
+    ['${toString}', ['']],
     ['$Q', ['c d', 'e']],
     ['$OPEN', ['"x', 'y']],
     ['r=$X', ['r=$X']],
