@@ -36,10 +36,19 @@ export const checks: ReadonlyMap<string, Check> = new Map<string, Check>([
   ['PathIsDirectory', pathCheck('a directory', (hostPath) => statSync(hostPath).isDirectory())],
   ['PathIsSymbolicLink', pathCheck('a symbolic link', (_, input) => isSymlink(input))],
   ['PathIsMountPoint', pathCheck('a mount point', isMountPoint)],
-  ['FileNotEmpty', pathCheck('a non-empty file', (hostPath) => statSync(hostPath).size > 0)],
+  [
+    'FileNotEmpty',
+    pathCheck('a non-empty file', (hostPath) => {
+      const stats = statSync(hostPath);
+      return stats.isFile() && stats.size > 0;
+    }),
+  ],
   [
     'FileIsExecutable',
-    pathCheck('an executable file', (hostPath) => (statSync(hostPath).mode & 0o111) !== 0),
+    pathCheck('an executable file', (hostPath) => {
+      const stats = statSync(hostPath);
+      return stats.isFile() && (stats.mode & 0o111) !== 0;
+    }),
   ],
   [
     'DirectoryNotEmpty',
