@@ -55,14 +55,9 @@ export function unescape(
 }
 
 function decodeLossy(text: string): string {
-  const bytes: number[] = [];
-  for (let i = 0; i < text.length; i += 1) {
-    if (text[i] === '%') {
-      bytes.push(parseInt(text.slice(i + 1, i + 3), 16));
-      i += 2;
-    } else {
-      bytes.push(...Buffer.from(text[i] ?? ''));
-    }
-  }
-  return Buffer.from(bytes).toString('utf8');
+  // In Latin-1, each character stands for one byte of the UTF-8 encoding.
+  const bytes = Buffer.from(text)
+    .toString('latin1')
+    .replace(/%(..)/g, (_, hex: string) => String.fromCharCode(parseInt(hex, 16)));
+  return Buffer.from(bytes, 'latin1').toString('utf8');
 }

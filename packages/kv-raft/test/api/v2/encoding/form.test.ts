@@ -55,6 +55,10 @@ describe('form and query parsing', () => {
     expect(unescape('a%ff%fe%C3%A9é', false)).toBe('a\ufffd\ufffdéé');
   });
 
+  it('keeps a surrogate pair next to an invalid UTF-8 byte', () => {
+    expect(unescape('😀%ff😀', false)).toBe('😀\ufffd😀');
+  });
+
   it('decodes a plus as a space in a form, but not in a path', () => {
     expect(unescape('a+b', true)).toBe('a b');
     expect(unescape('a+b', false)).toBe('a+b');
