@@ -9,7 +9,7 @@ export type Commands = { readonly ip: readonly string[]; readonly bridge: readon
 export function planChanges(desired: DesiredState, current: KernelState): Commands {
   const { commands, removedDevices } = planDevices(desired.device, current.devices);
   const survivesRemoval = (entry: string): boolean =>
-    !removedDevices.some((name) => entry.includes(` dev ${name}`));
+    !removedDevices.some((name) => `${entry} `.includes(` dev ${name} `));
   const entries = planEntries(desired.entries, current.entries.filter(survivesRemoval));
   return {
     ip: [...commands, ...entries.filter((line) => !line.startsWith('fdb '))],

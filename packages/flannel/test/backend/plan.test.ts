@@ -232,3 +232,27 @@ describe('vxlan', () => {
 it("parses an empty state from a kernel without flanneld's entries", () => {
   expect(parseKernelState('[]\n[]\n[]\n', '')).toEqual(emptyKernel);
 });
+
+it('keeps the entries of a device whose name starts with the name of a removed device', () => {
+  const settings = {
+    mac: '02:00:00:00:00:01',
+    mtu: 1_450,
+    port: 8472,
+    local: '10.0.0.1',
+    parent: 'eth0',
+  };
+  const flags = { isManaged: true, isUp: true, isLearning: false };
+  const device = { ...settings, name: 'flannel.10', vni: 10 };
+  const current: KernelState = {
+    devices: [
+      { ...settings, ...flags, name: 'flannel.1', vni: 1 },
+      { ...device, ...flags },
+    ],
+    entries: ['address 10.1.1.0/32 dev flannel.1', 'address 10.1.9.0/32 dev flannel.10'],
+  };
+
+  expect(planChanges({ ...emptyState, device }, current).ip).toEqual([
+    'link del dev flannel.1',
+    'address del 10.1.9.0/32 dev flannel.10',
+  ]);
+});
