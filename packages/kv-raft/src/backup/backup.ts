@@ -69,7 +69,13 @@ async function backUpEtcd(options: BackupOptions): Promise<BackupResult> {
   const newMember = { peerUrls: defaultPeerUrls, token };
   const target = { ...options, ...to, walDir: to.walDir };
   const lock = await acquireDataDir(target);
-  const identity = await createFromEtcd(target, data, newMember).finally(() => lock.release());
+  let identity: Identity;
+  try {
+    requireEmptyDataDir(to.dataDir);
+    identity = await createFromEtcd(target, data, newMember);
+  } finally {
+    lock.release();
+  }
   logger.info(
     `backed up the data of a real ${formatEtcdName(data)}: to start from the backup, use ` +
       '--force-new-cluster',
@@ -117,9 +123,10 @@ async function readLastLogPosition(from: MemberDirs, logger: Logger): Promise<Lo
 function requireEmptyDataDir(dataDir: string): void {
   const { content } = inspectDataDir(dataDir);
   if (content === 'empty') return;
+  const owner = content === 'both' ? 'member and a proxy' : content;
   throw new DiskError(
     'E_DATA_DIR_ACCESS',
-    `cannot back up to ${dataDir}: it already contains the data of a ${content}. Specify ` +
+    `cannot back up to ${dataDir}: it already contains the data of a ${owner}. Specify ` +
       'a new directory',
     { details: { path: dataDir } },
   );

@@ -194,6 +194,15 @@ describe('backUp errors', () => {
     expect(await realDiskFs.list(to.dataDir)).toEqual(['member']);
   });
 
+  it('rejects a target that contains both a member and a proxy', async () => {
+    const to = { dataDir: createTestDir() };
+    for (const name of ['member', 'proxy']) mkdirSync(join(to.dataDir, name));
+
+    await expect(runBackUp(realDiskFs, { to })).rejects.toThrow(
+      'it already contains the data of a member and a proxy.',
+    );
+  });
+
   it('rejects a source directory that has no member, with a hint about --data-dir', async () => {
     const dir = createTestDir();
     const to = { dataDir: join(dir, 'to') };

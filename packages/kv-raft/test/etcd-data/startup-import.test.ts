@@ -2,6 +2,7 @@
 // checks that precede it.
 import {
   existsSync,
+  mkdirSync,
   readFileSync,
   renameSync,
   rmSync,
@@ -215,6 +216,25 @@ it('does not back up into a directory that another process holds', async () => {
   });
 
   await expect(backupPromise).rejects.toMatchObject({ code: 'E_DATA_DIR_LOCKED' });
+  expect(existsSync(join(backupDir, 'member'))).toBe(false);
+});
+
+it('does not back up into a directory that was filled while the source was read', async () => {
+  const dir = createTestDir();
+  const [dataDir, backupDir] = [join(dir, 'real'), join(dir, 'copy')];
+  writeEtcdDataDir(dataDir, 1);
+
+  const backupPromise = backUp({
+    from: { dataDir },
+    to: { dataDir: backupDir },
+    clock: systemClock,
+    prng: seededPrng(1),
+    logger: silentLogger,
+    pid: process.pid,
+  });
+  mkdirSync(join(backupDir, 'proxy'), { recursive: true });
+
+  await expect(backupPromise).rejects.toThrow('it already contains the data of a proxy');
   expect(existsSync(join(backupDir, 'member'))).toBe(false);
 });
 
