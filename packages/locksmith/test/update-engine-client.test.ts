@@ -44,6 +44,19 @@ it('prints and resets the status', () => {
 });
 
 it.each([
+  ['0', 0],
+  ['False', 0],
+  ['no', 2],
+])('keeps the status with -reset_status=%s, and exits with code %d', (value, code) => {
+  const downloading = { ...idleUpdate, operation: 'UPDATE_STATUS_DOWNLOADING' } as const;
+  saveStatus(statusFile, downloading);
+
+  expect(run(`-reset_status=${value}`)[0]).toBe(code);
+  expect(readFileSync(statusFile, 'utf8')).toBe(formatUpdateStatus(downloading));
+});
+
+it.each([
+  [['-status=no'], 2, /^invalid boolean value "no" for -status\nUsage/],
   [['-update'], 1, /^No update service runs on this node\..*"corral upgrade"/],
   [['-check_for_update'], 1, /"corral upgrade"/],
   [['-bogus'], 2, /^flag provided but not defined: -bogus\nUsage/],

@@ -1,6 +1,6 @@
 // Emulates CoreOS's update_engine_client on a node that has no update_engine, by reading and
 // writing the update status file.
-import { errorMessage, goFlagsMessage, parseGoFlags } from '@corral/kit';
+import { errorMessage, goFlagsMessage, parseGoBoolean, parseGoFlags } from '@corral/kit';
 import { loadStatus, saveStatus } from '../status-file.js';
 import { idleUpdate, formatUpdateStatus } from '../update-status.js';
 
@@ -33,7 +33,12 @@ export function runUpdateEngineClient(args: readonly string[], io: Io): number {
     return isHelp ? 0 : 2;
   }
   const { values, rest } = parsed.flags;
-  const isSet = (name: string): boolean => !['false', undefined].includes(values.get(name));
+  for (const [name, value] of values) {
+    if (parseGoBoolean(value) !== undefined) continue;
+    io.stderr(`invalid boolean value ${JSON.stringify(value)} for -${name}\n${usage}`);
+    return 2;
+  }
+  const isSet = (name: string): boolean => parseGoBoolean(values.get(name) ?? 'false') === true;
   if (rest.length > 0) {
     io.stderr(`update_engine_client got unexpected arguments: ${rest.join(' ')}\n${usage}`);
     return 2;
