@@ -46,7 +46,7 @@ export { renderHistory } from './visualization/page.js';
 export type {
   /** @deprecated Use `IndexCleared`. */
   IndexCleared as Cleared,
-  /** @deprecated Use `LockHold`. */
+  /** @deprecated Use `LockAttempt`. */
   LockHold as Hold,
   /** @deprecated Use `Precondition`. */
   Precondition as Previous,

@@ -1,6 +1,6 @@
-// The entry point that the bin script loads. It runs the bundle if that is up to date, and
-// otherwise the compiled files. Both are the same program, but the bundle runs in a third of the
-// time (node bench/cloudinit.js).
+// The entry point that the bin script loads. It runs the bundle if the bundle is up to date, and
+// the compiled files otherwise. The bundle is the same program, but runs in a third of the time
+// (measured by `node bench/cloudinit.js`).
 import { runBundle } from '@corral/kit/bundled';
 import { requireNode } from '@corral/kit/needed-node';
 

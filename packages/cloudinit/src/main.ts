@@ -30,8 +30,9 @@ void runCloudinit(process.argv.slice(2), {
   },
   environment: process.env,
   /**
-   * Makes a short run faster. It turns off V8's optimizer, whose code would be ready too late to
-   * help. It also stops the heap's young generation from growing, because reusing memory is faster.
+   * Speeds up a short run with two V8 flags. The first turns off the optimizer, which would finish
+   * too late to help. The second stops V8's young generation from growing, because reusing memory
+   * is faster.
    */
   tuneForShortRun() {
     setFlagsFromString('--no-opt');

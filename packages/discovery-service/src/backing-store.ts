@@ -26,7 +26,7 @@ export class BackingStore {
   readonly #url: URL;
   readonly #clock: Clock;
   readonly #agent: Agent;
-  /** For the service's own requests. Forwarded requests stream through `#agent`. */
+  /** Sends the service's own requests. Forwarded requests use `#agent` instead. */
   readonly #connections: Connections;
 
   /** `ca` returns the PEM certificates to trust if the URL is https. */

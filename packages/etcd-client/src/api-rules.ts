@@ -1,6 +1,6 @@
-// The rules by which a client decides whether to try another endpoint, one set for the v2 API and
-// one for v3. Also explains why a server lacks an API: since 3.4, etcd does not serve v2 by
-// default.
+// The rules by which a client decides whether to try another endpoint. The v2 and v3 APIs each have
+// their own. The rules also explain why a server lacks an API. For example, etcd 3.4 and later do
+// not serve v2 by default.
 import { failures } from '@corral/etcd3';
 import { parseError, parseJson } from './responses.js';
 import type { Exchange, HttpResponse } from './connections.js';
@@ -20,7 +20,7 @@ export type ApiRules = {
    * on another endpoint.
    */
   readonly isSafeToRetry: (response: HttpResponse) => boolean;
-  /** Whether the response says that only other members can serve the request, as a learner's response does. */
+  /** Whether the response says that this member cannot serve the request, for example because it is a learner. */
   readonly isUnsupportedByMember: (response: HttpResponse) => boolean;
 };
 
@@ -73,9 +73,12 @@ export function describeMissingV2(version: string): string | undefined {
 
 /**
  * Whether the response proves that the server did not accept a write, so that it can be retried on
- * another endpoint. Such responses come from a member that has no leader or is shutting down (both
- * use error code 300), and from a proxy without members. Status 503 alone is not enough, because a
- * gateway also returns it if the connection breaks after it has forwarded the write.
+ * another endpoint. There are two such responses:
+ * - Error code 300 from a member that has no leader or is shutting down.
+ * - The error of a proxy that knows no members.
+ *
+ * Status 503 alone is not enough. A gateway also returns it if the connection breaks after the
+ * write was forwarded.
  */
 function isSafeToRetryV2(response: HttpResponse): boolean {
   if (response.status !== 500 && response.status !== 503) return false;

@@ -51,10 +51,11 @@ export type ConnectionOptions = {
   readonly dialTimeoutMs?: number | undefined;
   /** PEM certificates of the CAs to trust for HTTPS, in place of Node's built-in list. */
   readonly ca?: readonly string[] | undefined;
-  /** The client certificate in PEM format. `key` is its private key. */
+  /** The client certificate in PEM format. */
   readonly cert?: string | undefined;
+  /** The private key for `cert`. */
   readonly key?: string | undefined;
-  /** An OpenSSL cipher list. For old certificates, see `leniency` in kit. */
+  /** An OpenSSL cipher list. `legacyCipherOptions` in kit builds one that accepts SHA-1 certificates. */
   readonly ciphers?: string | undefined;
   /**
    * Supplies the TLS settings for each new connection. Use it instead of `ca`, `cert` and `key` if
@@ -93,7 +94,7 @@ type OpenAttempt =
   | Extract<OpenResult, { ok: true }>
   | (Extract<OpenResult, { ok: false }> & Staleness);
 
-/** `stale` is true if the server had already closed the reused connection. */
+/** `stale` is true if the request failed on a reused connection, which the server may already have closed. */
 type Staleness = { readonly stale: boolean };
 
 /** The transport that carries requests to an endpoint. */

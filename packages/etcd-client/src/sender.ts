@@ -1,6 +1,6 @@
 // Endpoint failover, shared by the v2 and v3 clients. A sender tries the next endpoint when a
-// request was not accepted, and never retries a write whose outcome is unknown. A timeout counts as
-// an unknown outcome, never as a failure.
+// request was not accepted, and never retries a write whose outcome is unknown. A write that times
+// out after it was sent has an unknown outcome.
 import { backoff, errorMessage, systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import { Endpoints } from './endpoints.js';
@@ -107,9 +107,9 @@ export class EtcdSender {
    * Sends a request to one endpoint after another, and returns the response of the first that
    * accepts it. If none does, starts another round after a backoff.
    *
-   * An `idempotent` request (a read) also moves on to the next endpoint if the response is lost, is
-   * a server error, or exceeds the endpoint's share of the timeout. If all attempts fail, it
-   * returns the last server error.
+   * An `idempotent` request (a read) also moves on to the next endpoint after a lost response or a
+   * server error, or when the endpoint has used up its share of the timeout. If all attempts fail
+   * and an endpoint returned a server error, that response is returned.
    *
    * Rejects with E_NO_ENDPOINT if no endpoint accepted the request, and with E_UNKNOWN_OUTCOME if a
    * write was sent but no response arrived. If the signal aborts, rejects with its reason. An

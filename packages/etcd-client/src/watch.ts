@@ -63,8 +63,8 @@ async function fetchCurrentIndex(
 }
 
 /**
- * The result of one long poll. If it returned no event, `scannedIndex` is the index up to which
- * there is certainly none, or 0 if that is unknown.
+ * The result of one long poll. If it returned no event, `scannedIndex` is the highest index known
+ * to have no matching event, or 0 if that is unknown.
  */
 type PollResult =
   | { readonly event: KeyResponse }
@@ -100,10 +100,9 @@ async function pollForEvent(
 }
 
 /**
- * For a long poll that ended without an event, returns the index up to which there is certainly
- * none. etcd sends past events immediately, so it has found none up to `X-Etcd-Index`. Resuming
- * from there keeps a watch on a quiet key within etcd's limited history while other keys are
- * written.
+ * For a long poll that ended without an event, returns the highest index known to have no matching
+ * event. That is `X-Etcd-Index`, because etcd sends past events immediately. Resuming from there
+ * keeps a watch on a quiet key within etcd's limited history while other keys are written.
  *
  * Returns 0 unless HTTP marks the end of the body, because the body might have been truncated.
  */

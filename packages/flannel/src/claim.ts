@@ -24,7 +24,7 @@ export type ClaimOptions = {
 
 export type ClaimResult = {
   readonly subnet: Subnet;
-  /** The leases as they were read before the claim. */
+  /** The leases as they were read before the subnet was acquired. */
   readonly leases: readonly Lease[];
   /** The store index of that read. */
   readonly index: number;
@@ -35,7 +35,7 @@ const attemptsMax = 10;
 const livenessTimeoutMs = 5_000;
 
 /**
- * Claims a subnet. `preferred` is the node's current or previous subnet, which it gets again if
+ * Acquires a subnet. `preferred` is the node's current or previous subnet, which it gets again if
  * that is free. Throws a `FlannelError` (E_OUT_OF_SUBNETS, E_LOST_RACES or E_ADDRESS_IN_USE), or
  * the store's error.
  */
@@ -48,7 +48,10 @@ export async function claimSubnet(options: ClaimOptions, preferred?: Subnet): Pr
   throw new FlannelError('E_LOST_RACES', 'Max retries reached trying to acquire a subnet');
 }
 
-/** Makes one attempt to claim a subnet. Resolves to undefined if the leases have changed and must be read again. */
+/**
+ * Makes one attempt to acquire a subnet. Resolves to undefined if the leases have changed and must
+ * be read again.
+ */
 async function tryToClaim(
   options: ClaimOptions,
   leases: readonly Lease[],
@@ -119,10 +122,11 @@ async function createLease(
 }
 
 /**
- * Handles a lease of another node that has our public address. That node is either dead, or alive
- * and misconfigured. To find out which, modifies its lease and waits, because a live node would
- * restore the value. If the value is restored, throws `FlannelError` E_ADDRESS_IN_USE. Otherwise
- * takes over the lease.
+ * Handles a lease that another node holds under our public address. That node is either dead, or
+ * alive and misconfigured. To find out which, this modifies the lease and waits, because a live
+ * node would restore the value.
+ * If the lease changes during the wait, throws `FlannelError` E_ADDRESS_IN_USE. Otherwise takes
+ * over the lease.
  */
 async function resolveAddressConflict(
   { registry, holder, clock, logger, signal }: ClaimOptions,

@@ -8,7 +8,7 @@ export type FlannelErrorCode =
   | 'E_OUT_OF_SUBNETS'
   /** Another live node has the same public address. */
   | 'E_ADDRESS_IN_USE'
-  /** Every attempt to claim a subnet lost a race with another node. */
+  /** Every attempt to acquire a subnet lost a race with another node. */
   | 'E_LOST_RACES'
   /** The backend of the network cannot work on this machine. */
   | 'E_BACKEND'

@@ -28,7 +28,7 @@ export type {
   LeaseHolder as Holder,
 } from './lease.js';
 export type {
-  /** @deprecated Use `ClaimResult`. */
+  /** @deprecated Use `AcquireSubnetResult`. */
   ClaimResult as Claimed,
 } from './claim.js';
 export {

@@ -27,7 +27,10 @@ export class LeaseManager {
   #watchController = new AbortController();
   #subnet: Subnet | undefined;
   #otherLeases: readonly Lease[] = [];
-  /** The last problem that was logged, so that it is not logged repeatedly. Cleared after a successful claim. */
+  /**
+   * The last problem that was logged, so that it is not logged repeatedly. It is cleared once the
+   * lease has been acquired or renewed.
+   */
   #lastProblem: string | undefined;
 
   constructor(options: LeaseManagerOptions) {
@@ -59,7 +62,7 @@ export class LeaseManager {
   async #sync(): Promise<void> {
     const { signal } = this.#closeController;
     const preferred = this.#subnet ?? this.#options.previous;
-    // Stop watching first. A claim that fails may write to leases, and those writes must not
+    // Stop watching first. A failed attempt may still write to leases, and those writes must not
     // trigger another attempt.
     this.#watchController.abort();
     try {
@@ -70,8 +73,8 @@ export class LeaseManager {
     } catch (error) {
       if (signal.aborted) return;
       this.#logProblem(error);
-      // Rethrowing causes a quick retry. Skip that for an address conflict, where each attempt
-      // modifies the other node's lease again.
+      // Rethrowing causes a quick retry. Do not retry quickly after an address conflict, because
+      // each attempt modifies the other node's lease.
       if (!(error instanceof FlannelError && error.code === 'E_ADDRESS_IN_USE')) throw error;
     }
   }

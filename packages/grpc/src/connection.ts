@@ -46,8 +46,8 @@ export class Connection {
   readonly #streams: Streams;
   readonly #pingPolicy: PingPolicy | undefined;
   /**
-   * The value of `Sender.streamFrames` when the last PING arrived. It shows whether any stream has
-   * sent a frame since.
+   * The value of `Sender.streamFrames` when the last PING arrived. Used to tell whether any stream
+   * has sent a frame since then.
    */
   #streamFramesAtLastPing = 0;
   #isDraining = false;

@@ -1,4 +1,4 @@
-// Tests of `LongMessage`, which is generated while it is being sent.
+// Tests of `LazyMessage`, which is generated while it is being sent.
 import { ManualClock } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { GrpcError, grpcStatus } from '../src/index.js';
@@ -7,7 +7,7 @@ import { RawClient, dataFrame, numericFrame, headersFrame } from './support/raw-
 import { sendGrpcCall, withPrefix, connectNodeClient, startServer } from './support/server.js';
 
 /**
- * Returns a `LongMessage` that repeats the alphabet in chunks of `chunkLength`. The pattern makes
+ * Returns a `LazyMessage` that repeats the alphabet in chunks of `chunkLength`. The pattern makes
  * misplaced bytes visible.
  */
 function alphabetMessage(length: number, chunkLength: number): LongMessage {

@@ -279,7 +279,7 @@ export {
   waitForDrain as drained,
 } from './net/wait-for-drain.js';
 export {
-  /** @deprecated Use `externalClientNumber`. */
+  /** @deprecated Use `externalClientOctet`. */
   externalClientNumber as clientNumber,
   /** @deprecated Use `createDialMap`. */
   createDialMap as dialMapFrom,

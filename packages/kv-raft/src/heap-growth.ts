@@ -12,8 +12,8 @@ const percentMax = 300;
 const pollIntervalMs = 500;
 
 /**
- * Keeps adjusting V8's heap growth percentage to the heap size, for the rest of the process. V8
- * cannot be given a number of bytes.
+ * Periodically adjusts V8's heap growth percentage to the heap size, until the process exits. V8
+ * accepts only a percentage, not a number of bytes.
  */
 export function tuneHeapGrowth(clock: Clock): void {
   let currentPercent = 0;
@@ -21,8 +21,8 @@ export function tuneHeapGrowth(clock: Clock): void {
     if (percent !== currentPercent) setFlagsFromString(`--heap-growing-percent=${percent}`);
     currentPercent = percent;
   };
-  // Start with the minimum, because the heap grows while the member replays its log, and no timer
-  // can run to adjust it then.
+  // Start with the minimum. The heap grows while the member replays its log, and the timer cannot
+  // run during the replay.
   setPercent(percentMin);
   const adjust = (): void => setPercent(growthPercent(getHeapStatistics().used_heap_size));
   clock.every(pollIntervalMs, adjust, { background: true });

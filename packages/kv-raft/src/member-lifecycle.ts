@@ -18,9 +18,9 @@ import type { Backend } from './member/common/backend.js';
 const quickGraceMs = 5_000;
 const transferTimeoutMs = 1_000;
 /**
- * A stopping member keeps its connections open, and rejects new requests, until none has arrived
- * for this long (at most `quietWaitMsMax`). Otherwise a request that is already in transit would
- * get no response.
+ * A stopping member keeps its connections open and rejects new requests, until no request has
+ * arrived for this long. Otherwise a request that is already in transit would get no response. The
+ * whole wait is limited to `quietWaitMsMax`.
  */
 const quietPeriodMs = 100;
 const quietWaitMsMax = 1_000;
@@ -133,8 +133,9 @@ export class MemberLifecycle {
   }
 
   /**
-   * Shuts down in etcd's order. With the v3 API, open requests finish before the leadership
-   * transfer. Without it, clients are served until the transfer completes, and then get an error.
+   * Shuts down in the same order as etcd. If the v3 API is enabled, open requests finish before the
+   * leadership transfer. Otherwise clients are served until the transfer completes, and then get an
+   * error.
    */
   async #stopLikeEtcd(graceMs: number): Promise<void> {
     const { app, v3, server } = this;

@@ -42,7 +42,7 @@ export type MemberListeners = {
   readonly dialOptions: DialOptions;
   /** Empty until `bindPeers` has resolved. */
   readonly peers: readonly Server[];
-  /** Peer connections are dropped until `openToPeers` is called. */
+  /** Binds the peer addresses. Connections to them are dropped until `openToPeers` is called. */
   bindPeers(): Promise<void>;
   openToPeers(): void;
   /** Serves metrics and health checks on their dedicated addresses. */

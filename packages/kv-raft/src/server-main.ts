@@ -26,8 +26,8 @@ export async function runServer(program: Program, file?: ConfigFile): Promise<vo
     pid: process.pid,
     commandLine: process.argv.slice(1),
     onRunning: (stop) => server.runs(() => stop({ graceMs })),
-    // Change V8's flags only after loading, or V8 would recompile code that was cached under other
-    // flags.
+    // Change V8's flags only after all modules have loaded. V8 rejects cached code if the flags
+    // differ, and would have to recompile it.
     onLoaded: () => tuneHeapGrowth(systemClock),
     onFatal: (error) => server.fail(error),
     onRemoved: (dirs) =>
@@ -57,8 +57,8 @@ async function startMemberOrProxy(
 }
 
 /**
- * Logs that the member was removed, and which directories to delete. They can differ from those in
- * `config` after an import from etcd.
+ * Logs that the member was removed, and which directories to delete. After an import from etcd,
+ * these can differ from the directories in `config`.
  */
 function explainRemoval({ config, logger }: StartOptions, { dataDir, walDir }: MemberDirs): void {
   logger.error('the member has been permanently removed from the cluster');

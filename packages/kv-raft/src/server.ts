@@ -35,9 +35,9 @@ import { boundAddress } from './peer/peer-listeners.js';
 import { PeerTransport } from './peer/peer-transport.js';
 
 /**
- * How long the leader delays a new commit index, so that under load it can be sent with the next
- * entries. A separate message and its reply would cost as much as the write itself. The delay must
- * be short, because it makes local reads on followers staler.
+ * How long the leader delays sending a new commit index, so that under load it can go out with the
+ * next entries. A separate message and its reply would cost as much as the write itself. The delay
+ * must be short, because local reads on followers lag by this much more.
  */
 const commitDelayMs = 1;
 
@@ -96,8 +96,8 @@ export async function startMember(
 }
 
 /**
- * Returns the configuration with the data directories to use. If the configured directory holds or
- * once held a real etcd's data, these are the directories that it is imported into.
+ * Returns the configuration with the data directories to use. A real etcd's data is imported into
+ * separate directories. Those are used if the configured directory holds such data, or once did.
  */
 async function resolveDataDirs(options: StartOptions): Promise<ServerConfig> {
   const { config } = options;
@@ -346,8 +346,8 @@ function defer(run: () => void): void {
 }
 
 /**
- * With discovery, unusable client URLs (missing, or a wildcard) are replaced by the host of the
- * peer URL combined with each listen port. etcd would advertise localhost instead.
+ * Returns the client URLs to advertise. With discovery, missing or wildcard URLs are replaced by
+ * the host of the peer URL, combined with each listen port. etcd would advertise localhost instead.
  */
 function advertisedClientUrls(
   config: ServerConfig,

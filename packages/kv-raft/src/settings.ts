@@ -155,7 +155,7 @@ export {
   checkSetting as judgeSetting,
   /** @deprecated Use `findContradiction`. */
   findContradiction as contradictionIn,
-  /** @deprecated Use `SettingVerdict`. */
+  /** @deprecated Use `SettingCheckResult`. */
   type SettingVerdict as Judgement,
   /** @deprecated Use `flagToEnvVar`. */
   flagToEnvVar as variableOf,

@@ -1,5 +1,6 @@
 // Records when and why each machine acquired the reboot lock. The lock's value has no fields for
-// this, so each note is a separate key next to the lock, which the original locksmith ignores.
+// this metadata, so it is stored in one key per holder, next to the lock. The original locksmith
+// ignores these keys.
 import { EtcdApiError } from '@corral/etcd-client';
 import type { CallOptions, EtcdClient } from '@corral/etcd-client';
 import { escapeKeySegment } from './lock-keys.js';
@@ -25,8 +26,8 @@ export class HolderNotes {
   }
 
   /**
-   * Returns the note of each machine ID. An element is undefined if there is no note, or the user
-   * may not read it.
+   * Returns the metadata for each machine ID. An element is undefined if there is none, or if the
+   * etcd user is not allowed to read it.
    */
   async read(
     ids: readonly string[],
@@ -45,7 +46,7 @@ export class HolderNotes {
     });
   }
 
-  /** Saves a machine's note. Errors are ignored, because the lock is valid without it. */
+  /** Saves a machine's metadata. Errors are ignored, because the lock is valid without it. */
   async write(id: string, { since, ...note }: HolderNote): Promise<void> {
     const value = JSON.stringify({ since: new Date(since).toISOString(), ...note });
     await this.#keys.set(this.#noteKey(id), value).catch(() => undefined);

@@ -1,4 +1,5 @@
-// Computes the etcd keys of each group's reboot lock and of Corral's notes next to it. No I/O.
+// Computes the etcd keys of each group's reboot lock, and of the holder metadata that Corral stores
+// next to it. No I/O.
 import { LocksmithError } from './errors.js';
 
 const lockRoot = '/coreos.com/updateengine/rebootlock';

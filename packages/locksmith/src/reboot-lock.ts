@@ -32,7 +32,10 @@ export type LockStatus = {
   /** The number of free slots. Negative if there are more holders than `max`. */
   readonly available: number;
   readonly max: number;
-  /** `note` is undefined for a holder that acquired the lock with another program. */
+  /**
+   * The machines that hold the lock. `note` is the holder's metadata. It is undefined if another
+   * program, such as the original locksmith, acquired the lock.
+   */
   readonly holders: readonly { readonly id: string; readonly note: HolderNote | undefined }[];
   /** If the lock is inconsistent and cannot be changed, explains why and how to repair it. */
   readonly problem: string | undefined;
@@ -103,10 +106,12 @@ export class RebootLock {
 
   /**
    * Acquires a slot for machine `id`, and records the human-readable `reason`. If the machine
-   * already holds a slot, `releasedBy` transfers it to that program.
+   * already holds a slot and `options.releasedBy` is set, the named program becomes responsible for
+   * releasing it.
    *
-   * Like all updates, rejects with LocksmithError (E_LOCK_VALUE or E_LOCK_RACES) or with a client
-   * error. The signal aborts reads and retry delays but not writes, whose outcome would be unknown.
+   * Like all updates, this rejects with LocksmithError (E_LOCK_VALUE or E_LOCK_RACES) or with a
+   * client error. The signal aborts reads and retry delays. It does not abort a write, because the
+   * outcome would then be unknown.
    */
   async lock(id: string, reason: string, options: LockOptions = {}): Promise<LockResult> {
     const { releasedBy, ...callOptions } = options;
@@ -165,8 +170,8 @@ export class RebootLock {
         throw new LocksmithError('E_LOCK_VALUE', this.#describeInconsistency(before, text));
       const after = change(before);
       if (after === undefined) return { kind: 'rejected', before, etcdIndex };
-      // Nothing is left to do. If an earlier write had an unknown outcome, it presumably succeeded,
-      // so report that write.
+      // Nothing is left to do. If an earlier attempt's write had an unknown outcome, assume that it
+      // succeeded and report it as written.
       if (after === before) return unconfirmed ?? { kind: 'unchanged', before, etcdIndex };
       try {
         const condition = index === undefined ? { prevExist: false } : { prevIndex: index };

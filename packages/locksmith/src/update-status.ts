@@ -6,7 +6,7 @@ import { LocksmithError } from './errors.js';
 
 /**
  * The path of the status file. Writers must replace it atomically, because readers watch it. A
- * missing file means `idleUpdate`.
+ * missing file means `idleUpdateStatus`.
  */
 export const updateStatusFile = '/run/update-engine/status';
 
@@ -53,7 +53,7 @@ NEW_SIZE=${newSize}
 }
 
 /**
- * Parses the text of a status file. Missing fields get their values from `idleUpdate`. Throws
+ * Parses the text of a status file. Missing fields get their values from `idleUpdateStatus`. Throws
  * LocksmithError (E_UPDATE_STATUS).
  */
 export function readUpdateStatus(text: string): UpdateStatus {

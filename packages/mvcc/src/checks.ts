@@ -46,8 +46,8 @@ export function checkWatch(request: WatchCreateRequest): MvccError | undefined {
 }
 
 /**
- * Validates a transaction and its operations. `maxOps` limits the length of its compare, success
- * and failure lists. A nested transaction's limit is `maxOps` minus the length of its parent's
+ * Validates a transaction and its operations. `maxOps` limits the length of each list: compare,
+ * success and failure. For a nested transaction, the limit is reduced by the length of its parent's
  * longest list.
  */
 export function checkTxn(request: TxnRequest, maxOps: number): MvccError | undefined {

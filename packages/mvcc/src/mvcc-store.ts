@@ -65,8 +65,8 @@ export class MvccStore {
    */
   readonly #readBudget = new StepBudget(defaultStepsMax);
   /**
-   * Steps that all writes together have done since one of them last yielded. Like reads, many short
-   * writes in one event-loop iteration add up.
+   * The number of steps that all writes have done since the last yield. It is shared, because many
+   * short writes in one event-loop iteration can add up to a long one.
    */
   #writeSteps = 0;
 
@@ -136,7 +136,10 @@ export class MvccStore {
     return typeof response === 'string' ? errorResult(response) : this.#publish(response);
   }
 
-  /** Runs any transaction incrementally. See `deleteRangeInParts`. */
+  /**
+   * Runs a transaction incrementally. Until it finishes, reads see the previous state and no other
+   * write may run.
+   */
   *txnInParts(request: TxnRequest, customStepsMax?: number): Incremental<Result<TxnResponse>> {
     const keyspace = this.#keyspace;
     const stepsMax = customStepsMax ?? defaultStepsMax;
@@ -169,8 +172,8 @@ export class MvccStore {
 
   /**
    * Advances the revision by `count` and compacts all earlier revisions. Use it after importing a
-   * backup: a client that resumes from a revision that the backup lacks then gets a compaction
-   * error, and so notices the lost history.
+   * backup. A client that resumes from a revision that the backup lacks then gets a compaction
+   * error, which tells it that history was lost.
    */
   leaveOutRevisions(count: number): void {
     this.#keyspace.bumpRevision(count);
@@ -181,7 +184,7 @@ export class MvccStore {
    * Frees one batch of compacted versions. Returns true if more can be freed now. A snapshot in
    * progress blocks this, so call it again after the snapshot finishes.
    * The default batch is half the usual step budget, because a key that was deleted in bulk costs
-   * two steps: its tombstone is created only now.
+   * two steps: creating its tombstone, and freeing it.
    */
   continueCompaction(versionsMax = defaultStepsMax / 2): boolean {
     return this.#keyspace.continueCompaction(versionsMax);
@@ -210,8 +213,8 @@ export class MvccStore {
   }
 
   /**
-   * Like `revoke`, but incremental (see `deleteRangeInParts`). Meanwhile, `lease(id).keys` contains
-   * only the keys that have not been deleted yet.
+   * Like `revoke`, but yields every `stepsMax` steps. While it runs, `lease(id).keys` contains only
+   * the keys that have not been deleted yet.
    */
   *revokeInParts(
     ids: readonly bigint[],
@@ -272,7 +275,10 @@ export class MvccStore {
     return { ok: true, response: readRange(this.#keyspace, request) };
   }
 
-  /** Like `range`, but incremental. See `readTxnInParts`. */
+  /**
+   * Like `range`, but yields every `stepsMax` steps so that writes can continue. The result
+   * reflects a single revision.
+   */
   *rangeInParts(
     request: RangeRequest,
     stepsMax?: number,
@@ -285,9 +291,9 @@ export class MvccStore {
   }
 
   /**
-   * Creates a watcher. A live watcher's listener is called from within writes. A watcher that
-   * starts at a past revision, or that was paused, is lagging instead: call its `read` until it has
-   * caught up and is live.
+   * Creates a watcher, whose listener is called from within writes. A watcher that starts at a past
+   * revision, or that was paused, is lagging and gets no calls. Call its `read` method until it has
+   * caught up.
    */
   watch(options: WatchOptions, listener: WatchListener): Watcher {
     return this.#hub.watch(options, listener);
@@ -366,9 +372,9 @@ export class MvccStore {
   }
 
   /**
-   * Runs a write so that readers never see it half done. A long write runs incrementally on a copy,
-   * which then replaces the keyspace. `work` is the estimated number of steps. If it would exceed
-   * what earlier writes have left of `stepsMax`, this yields before it starts.
+   * Runs a write so that readers never see it half done. `work` is its estimated number of steps. A
+   * long write runs incrementally on a copy, which then replaces the keyspace. If this write and
+   * the earlier ones would together use up `stepsMax`, it yields before it starts.
    */
   *#writeIsolated<Response>(
     { work, stepsMax }: { readonly work: number; readonly stepsMax: number },

@@ -1,6 +1,6 @@
 // The two implementations of `Client`, through which forward.ts sends responses. `NodeClient` uses
-// Node's HTTP server, which can parse any request. `FastPathClient` bypasses that server to handle
-// simple /v2/keys requests more cheaply. They make up nearly all load.
+// Node's HTTP server, which can parse any request. `FastPathClient` bypasses that server to save
+// time on simple /v2/keys requests, which make up nearly all load.
 import { STATUS_CODES } from 'node:http';
 import type { IncomingHttpHeaders, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';

@@ -1,7 +1,7 @@
 // A pool of keep-alive connections from the proxy to members. Reads that a member can answer
-// immediately are pipelined: those from one event-loop iteration share a connection and a single
-// write, as do their responses. This matters because socket writes are most of a proxy's work.
-// Every other request gets a connection to itself.
+// immediately are pipelined: all such reads from one event-loop iteration are batched, so that many
+// share one connection and one socket write. This matters because socket writes are most of a
+// proxy's work. Every other request gets its own connection.
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
 import { connect as tlsConnect } from 'node:tls';
@@ -110,7 +110,7 @@ export class MemberConnection {
   #stallTimer: Timer | undefined;
   #isConnected = false;
   #hasResponded = false;
-  /** The reason, if this side closed the connection. */
+  /** Why the proxy closed the connection, or undefined if it did not. */
   #closeReason: string | undefined;
   #error: string | undefined;
 

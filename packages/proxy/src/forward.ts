@@ -24,10 +24,7 @@ export type ForwardOptions = {
   readonly prober: Pick<MemberProber, 'areAllServing' | 'sortServingFirst'>;
   readonly clock: Clock;
   readonly logger: Logger;
-  /**
-   * Identifies this proxy in Via headers. A request whose Via header already contains it is in a
-   * forwarding loop.
-   */
+  /** Identifies this proxy in Via headers. A request that arrives with this token is in a forwarding loop. */
   readonly viaToken: string;
 };
 

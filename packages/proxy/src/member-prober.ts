@@ -1,7 +1,7 @@
-// Probes members so that the proxy can avoid those that are not serving yet. After a start, a
-// member holds (delays) client requests until it first reaches a quorum. It cannot return to that
-// state without a restart, which closes its connections. A "serving" result therefore stays valid
-// while the probe's connection is open.
+// Probes members so that the proxy can avoid those that are not serving yet. A newly started member
+// holds (delays) client requests until it first reaches a quorum. It holds them again only after a
+// restart, and a restart closes its connections. A "serving" result therefore stays valid while the
+// probe's connection is open.
 import { memberProbePath, parseMemberProbe } from '@corral/kit';
 import { ConnectionPool } from './connection-pool.js';
 import type {
@@ -43,8 +43,9 @@ export class MemberProber {
   }
 
   /**
-   * Returns `urls` with the members that are not serving yet moved to the end. Those are probed
-   * again in the background. Members whose state is unknown are probed first.
+   * Returns `urls` with the members that are holding requests moved to the end. Members whose state
+   * is unknown are probed before this returns. Members that are holding requests are probed again
+   * in the background.
    */
   async sortServingFirst(urls: readonly string[]): Promise<readonly string[]> {
     const now = this.#connections.options.clock.now();

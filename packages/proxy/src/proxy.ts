@@ -243,7 +243,7 @@ class RequestHandler {
     return true;
   }
 
-  /** Resolves when all forwarded requests have their responses, or after `drainMs`. */
+  /** Resolves when all forwarded requests have their responses, or after `drainTimeoutMs`. */
   async drain(): Promise<void> {
     const { clock } = this.#options;
     const deadline = clock.now() + drainMs;

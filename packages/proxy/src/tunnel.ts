@@ -17,8 +17,8 @@ const firstByteTimeoutMs = 5_000;
 /** The idle time before TCP keep-alive probes a client (etcd: 30 s). */
 const keepAliveMs = 30_000;
 /**
- * How HTTP/2 connections appear in metrics. Their method label is PRI, which is how the HTTP/2
- * connection preface starts.
+ * The request line under which HTTP/2 connections appear in metrics. The method label is PRI, after
+ * the first bytes of the HTTP/2 connection preface.
  */
 const http2RequestLine: RequestLine = { method: 'PRI' };
 

@@ -25,23 +25,23 @@ export type RaftConfig = {
   /** Maximum size of the committed entries in one Ready. A single larger entry is still returned. */
   readonly maxCommittedBytes: number;
   /**
-   * How long the leader waits for an append that can carry a new commit index, before it sends the
-   * index in a separate heartbeat. 0 disables the delay. A follower with a waiting client is always
-   * notified immediately.
-   * A nonzero delay also affects followers: they skip the reply to such a heartbeat if they have
-   * replied to an append since their last tick.
+   * How long the leader waits for an append that can carry a new commit index. After that, it sends
+   * the index in a separate heartbeat. A follower with a waiting client is notified without this
+   * delay. 0 disables the delay.
+   * With a nonzero delay, a follower skips the reply to such a heartbeat if it has replied to an
+   * append since its last tick.
    */
   readonly commitDelayMs: number;
   /**
-   * If true, a follower's read index request also counts as its confirmation of the leader. With
-   * three voters, that makes a quorum and saves the heartbeat round. This is safe only if the host
-   * sends the request after the read has started, and only to the follower's current leader.
+   * If true, a follower's ReadIndex request also counts as that follower's confirmation of the
+   * leader. With three voters, this makes a quorum and saves the heartbeat round. It is safe only
+   * if the host sends the request after the read has started, and only to the follower's current
+   * leader.
    */
   readonly askerConfirms?: boolean;
   /**
-   * Staggers fast ("quick") elections, which start without waiting for the election timeout. A
-   * member waits this long times its rank, which is its position among the remaining voters sorted
-   * by ID.
+   * The delay per rank that staggers fast elections. A fast election starts without waiting for the
+   * election timeout. A member's rank is its position among the remaining voters, sorted by ID.
    */
   readonly quickRankMs: number;
   /** Maximum random delay that is added before each attempt of a fast election. */

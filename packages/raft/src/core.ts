@@ -87,7 +87,10 @@ export class Core {
   readonly unannouncedRemovals = new Map<NodeId, Index>();
   /** True if the next Ready must send updates to the followers. */
   broadcastDue = false;
-  /** The commit index to send at the next wake-up, to any follower that has not received it by then. */
+  /**
+   * The commit index whose broadcast is delayed. When the wake timer fires, it is sent to any
+   * follower that has not received it.
+   */
   delayedCommitIndex: Index | undefined = undefined;
 
   // Effects to return in the next Ready.
@@ -98,7 +101,10 @@ export class Core {
   failedReads: FailedRead[] = [];
   wake: WakeRequest | undefined = undefined;
   snapshotToInstall: SnapshotMeta | undefined = undefined;
-  /** Indexes of committed membership entries whose commit is not yet known to be durable on this member. */
+  /**
+   * Indexes of committed membership entries. Each stays here until a commit index that covers it is
+   * durable on this member.
+   */
   unsavedChanges: Index[] = [];
   /** Number of invalid messages dropped. */
   dropped = 0;
@@ -280,8 +286,8 @@ export class Core {
    * Notifies a removed member that its removal is committed, once the member has the entry. `match`
    * is the member's match index.
    * The member may shut down when notified, so the message waits until the commit is durable on
-   * this leader. Otherwise the leader could restart with the old two-voter membership and wait
-   * forever for the removed member.
+   * this leader. Otherwise the leader of a two-voter cluster could restart with the old membership,
+   * and wait forever for the removed member's vote.
    */
   announceRemoval(to: NodeId, match: Index): void {
     const removalIndex = this.unannouncedRemovals.get(to);

@@ -36,8 +36,8 @@ export function tickElection(core: Core): void {
 /** Handles a vote request. The caller has already processed the message's term. */
 export function onVoteRequest(core: Core, message: VoteRequest): void {
   // During a fast election, reject pre-votes while this member is a candidate or has voted for one.
-  // That election may only be waiting for a disk write, and a new candidate would depose its
-  // winner.
+  // The candidate may be about to win once a disk write completes, and a new election would depose
+  // it.
   const isVoteInProgress =
     core.fastElection !== undefined &&
     (core.role === 'candidate' || core.fastElection.awaitsWinner);
@@ -179,9 +179,9 @@ function isAwaitingSoloVoteSave(core: Core): boolean {
 
 function countVotes(core: Core): void {
   const { fastElection, voters, votes } = core;
-  // Once any voter has rejected this candidate, stop waiting for the lost leader and count its vote
-  // as a rejection. Otherwise two candidates in the same term would both wait for it. Without a
-  // rejection, keep waiting, because the lost leader may restart and grant its vote.
+  // If any voter has rejected this candidate, count the lost leader's vote as a rejection too.
+  // Otherwise two candidates in the same term would both wait for that vote. If no voter has, keep
+  // waiting, because the lost leader may restart and grant its vote.
   const hasRejection = [...votes.values()].includes(false);
   const lostLeader = hasRejection ? fastElection?.lostLeader : undefined;
   const assumeRejection = lostLeader !== undefined && !votes.has(lostLeader);

@@ -46,7 +46,8 @@ export function onHeartbeat(core: Core, message: Heartbeat): void {
       'member from the cluster and add it again with an empty data directory',
   );
   // Skip the reply to a heartbeat that only advances the commit index, if this member has already
-  // replied to an append in this tick. One reply per tick tells the leader that it is alive.
+  // replied to an append in this tick. One reply per tick is enough to show the leader that this
+  // member is alive.
   const isCommitOnly = message.commit > core.commit && message.readRound === 0;
   core.advanceCommit(message.commit);
   if (isCommitOnly && core.hasReplied && core.config.commitDelayMs > 0) return;

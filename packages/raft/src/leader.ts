@@ -70,8 +70,8 @@ export function requestRead(
 
 /**
  * True if a read needs no heartbeat round, because this leader and the requester form a majority.
- * A heartbeat round proves that a majority had no later term when the read started. The leader
- * knows this of itself, and the requester has shown it by sending the request to this leader.
+ * The round would prove that a majority was in no later term when the read started. The leader
+ * knows its own term, and the requester has proved the same by sending its request to this leader.
  */
 function isConfirmedByRequester(core: Core, requester: NodeId | undefined): boolean {
   if (requester === undefined || core.config.askerConfirms !== true) return false;
@@ -323,9 +323,10 @@ function checkProposal(core: Core, bytes: number): Rejection['reason'] | undefin
 }
 
 /**
- * True if this leader's own removal is pending, in which case it must append nothing more. The
- * remaining voters need its vote until they learn of the removal. With a longer log it would reject
- * their vote requests, but could not become leader itself, so the cluster would deadlock.
+ * True if this leader's own removal is pending, in which case it must append nothing more. Until
+ * the remaining voters learn of the removal, they need this member's vote. If its log were longer
+ * than theirs, it would refuse to vote for them. It could not become leader either, so the cluster
+ * would deadlock.
  */
 function isBeingRemoved(core: Core): boolean {
   return getPendingRemoval(core) === core.id;

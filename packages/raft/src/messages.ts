@@ -39,7 +39,7 @@ export type Entry = {
 export type HardState = {
   readonly term: Term;
   readonly vote: NodeId | undefined;
-  /** The commit index. It need not be saved on every change, as long as it is saved whenever entries are. */
+  /** The commit index. It must be saved together with new entries, but need not be saved on every change. */
   readonly commit: Index;
 };
 

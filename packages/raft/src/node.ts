@@ -138,8 +138,8 @@ export class RaftNode {
   /**
    * Requests a linearizable read. `id` is returned later in `Ready.reads` or `Ready.failedReads`.
    * `requester` is the peer that forwarded the read.
-   * If `RaftConfig.askerConfirms` is set, the request counts toward the read's quorum. The peer
-   * must then have considered this member its leader after the read started.
+   * If `RaftConfig.askerConfirms` is set, the requester counts toward the read's quorum. It must
+   * then have considered this member its leader at some point after the read started.
    */
   requestRead(id: number, requester?: NodeId): { readonly ok: true } | Rejection {
     return leadership.requestRead(this.#core, id, requester);
@@ -226,8 +226,8 @@ export class RaftNode {
     const snapshot = core.snapshotToInstall;
     const termOrVoteChanged =
       core.term !== this.#hardState.term || core.vote !== this.#hardState.vote;
-    // Sync a committed membership change, so that a restart cannot revert to old voters that may
-    // have been shut down since.
+    // Sync a committed membership change to disk. Otherwise a restart could bring back the old
+    // voters, which may have been shut down since.
     const membershipChanged = (core.unsavedChanges.at(-1) ?? 0) > this.#hardState.commit;
     const mustSync =
       entries.length > 0 || termOrVoteChanged || snapshot !== undefined || membershipChanged;
@@ -267,8 +267,8 @@ export class RaftNode {
       const { index, commit, term } = lastSaved;
       core.log.markStable(index);
       core.unsavedChanges = core.unsavedChanges.filter((change) => change > commit);
-      // A single voter wins once its own vote is durable. Every save in the term of its candidacy
-      // includes that vote.
+      // A single voter wins the election once its own vote is durable. Any save in the election's
+      // term includes that vote.
       const hasVoted = core.soloElectionTerm === term && term === core.term;
       if (hasVoted && core.role === 'candidate') core.becomeLeader();
     }

@@ -8,7 +8,7 @@ import type { IncomingMessage } from 'node:http';
 const surplusBytesMax = 64 * 1024 * 1024;
 
 /**
- * Returns the body, or undefined if it is larger than `bytesMax`. Up to `surplusBytesMax` of the
+ * Returns the body, or undefined if it is larger than `bytesMax`. Up to `discardBytesMax` of the
  * excess is read and discarded.
  */
 export function readBody(request: IncomingMessage, bytesMax: number): Promise<Buffer | undefined> {

@@ -20,9 +20,11 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 /** A flag's value and its source, such as "flag -name" or an environment variable. */
 export type FlagValue = { readonly value: string; readonly where: string };
 
-/** The value of every flag by name. `given` has the names of those that were set explicitly. */
+/** The result of `collectFlags`. */
 export type CollectedFlags = {
+  /** The value of every flag, by name. */
   readonly values: Map<string, string>;
+  /** The names of the flags that were set explicitly. */
   readonly given: ReadonlySet<string>;
   readonly warnings: string[];
   /** Log messages that say which environment variables or configuration file were used. */
@@ -304,8 +306,8 @@ function invalidValueError(
 }
 
 /**
- * Derives a listen URL from -addr or -peer-addr if none is set. As in etcd, it has that flag's port
- * and the wildcard address.
+ * Derives a missing listen URL from -addr or -peer-addr. As in etcd, the URL combines the wildcard
+ * address with that flag's port.
  */
 function deriveLegacyListenUrls(
   rawValues: ReadonlyMap<string, FlagValue>,

@@ -192,8 +192,8 @@ class DiscoveryClient {
   }
 
   /**
-   * Whether the existing key for `id` was created by this process. That happens when a PUT times
-   * out after it took effect, so that its retry finds the key.
+   * Whether this process created the existing key for `id`. That happens when a PUT takes effect
+   * but times out, and the retry then finds the key.
    */
   async #isOwnRegistration(id: string, value: string): Promise<boolean> {
     const { stateFile } = this.#options;

@@ -65,7 +65,7 @@ export {
   initServerProcess as beginProcess,
 } from './server-main.js';
 export {
-  /** @deprecated Use `createSettings`. */
+  /** @deprecated Use `createFlagReader`. */
   createSettings as settingsIn,
 } from './settings.js';
 export {

@@ -42,8 +42,9 @@ export type Program = {
   /** The etcd version to imitate where the behavior of 2.3 and 3.6 differs. */
   readonly defaults: '2.3' | '3.6';
   readonly flags: readonly Flag[];
-  /** Flags of older versions: `refused` ones abort startup, and `ignored` ones only cause a warning. */
+  /** Flags of older versions that abort startup. */
   readonly refused: readonly string[];
+  /** Flags of older versions that only cause a warning. */
   readonly ignored: readonly string[];
   /** Maps the address flags of older versions to their replacements. */
   readonly legacyAddresses: ReadonlyMap<string, string>;

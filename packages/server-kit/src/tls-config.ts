@@ -113,8 +113,8 @@ export function checkMetricsUrls(
 }
 
 /**
- * Warns if client certificates are required but no CA file is given. Any certificate from a public
- * CA would then be accepted.
+ * Returns a warning if client certificates are required but no CA file is given. Any certificate
+ * from a public CA would then be accepted.
  */
 export function warnAboutPublicCas(side: TlsSide, files: TlsFileNames): string[] {
   if (!files.clientCertAuth || files.caFiles.length > 0 || files.certFile === undefined) return [];

@@ -11,8 +11,8 @@ const initialCapacity = 4096;
 const retainedCapacityMax = 4 * 1024 * 1024;
 
 /**
- * A Node Buffer, whose `latin1Write` is faster than a loop for long strings. It may be unavailable,
- * because this package also runs outside Node.
+ * A Node Buffer, whose `latin1Write` is faster than a loop for long strings. Buffer may be
+ * unavailable, because this package also runs outside Node.
  */
 type WithLatin1Write = Uint8Array & {
   latin1Write(text: string, start: number, length: number): number;

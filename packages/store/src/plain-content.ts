@@ -68,8 +68,8 @@ function addNode(tree: Tree, node: PlainNode): void {
 }
 
 /**
- * Returns the last run of consecutive events, which must end at `index`. If there is none, returns
- * a placeholder event, because the history must always end at a nonzero store index.
+ * Returns the trailing consecutive events that end at `index`. If there are none and `index` is not
+ * 0, returns a placeholder event, because the history must end at the store index.
  */
 function trailingEvents(events: readonly Event[], index: number): readonly Event[] {
   let first = events.length;

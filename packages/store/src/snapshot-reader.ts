@@ -73,8 +73,8 @@ class ContentBuilder {
   #head: HeadRecord | undefined;
   #directory: TreeNode;
   /**
-   * Directories that were created early, because a child's record came first. Their own records
-   * have not been read yet.
+   * Directories that were created early because a child's record came first. Each is removed from
+   * this set when its own record is read.
    */
   readonly #placeholders = new Set<TreeNode>();
   #nodes = 0;
@@ -165,8 +165,8 @@ class ContentBuilder {
       this.#tree.setMetadata(existing, content);
       return;
     }
-    // Insert first and detect a duplicate by the unchanged child count, which saves a lookup for
-    // each file.
+    // To save a lookup per file, insert the node without checking first. If the child count did not
+    // change, the name was a duplicate.
     const sizeBefore = directory.children?.size;
     this.#tree.load(directory, name, content);
     if (directory.children?.size !== sizeBefore) return;

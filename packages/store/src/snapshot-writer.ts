@@ -19,7 +19,7 @@ import {
 import type { ReadView } from './tree/read-views.js';
 import type { Tree } from './tree/tree.js';
 
-/** The cost of a step that writes nothing, such as skipping a node, when counted against `maxBytes`. */
+/** A step that writes nothing, such as skipping a node, counts as this many bytes toward `maxBytes`. */
 const bytesPerSkip = 8;
 /**
  * Maximum number of names that one step collects from a removed directory for its event record.

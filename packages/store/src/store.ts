@@ -130,8 +130,8 @@ export class Store {
   }
 
   /**
-   * Cleans up incrementally after the removal of a large directory, which clients cannot observe.
-   * Each call does one step and returns true if no work is left.
+   * Runs one step of the cleanup after the removal of a large directory. Clients cannot observe
+   * this cleanup. Returns true if no work is left.
    */
   tidy(): boolean {
     return this.#tree.tidy();

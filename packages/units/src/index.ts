@@ -67,9 +67,9 @@ export {
 export {
   /** @deprecated Use `localUnitManager`. */
   localUnitManager as unitsOfThisNode,
-  /** @deprecated Use `controlSocket`. */
+  /** @deprecated Use `defaultControlSocketPath`. */
   controlSocket as doorInside,
-  /** @deprecated Use `controlVariable`. */
+  /** @deprecated Use `controlSocketEnvVar`. */
   controlVariable as doorVariable,
 } from './control/open-control.js';
 export {

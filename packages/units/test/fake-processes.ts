@@ -1,4 +1,4 @@
-// An in-memory `Processes` that records starts and signals in order. Tests make a process exit
+// An in-memory `ProcessManager` that records starts and signals in order. Tests make a process exit
 // explicitly, or script its exit in advance.
 import type { NotifySocket } from '../src/processes/notify-socket.js';
 import type { ListedProcess } from '../src/processes/process-table.js';

@@ -2,7 +2,8 @@
 export const page: {
   /** The self-contained page, which loads no other resources. */
   readonly html: string;
-  /** The Content-Security-Policy sources that allow the page's inline script and style. */
+  /** The Content-Security-Policy source that allows the page's inline script. */
   readonly scriptSource: string;
+  /** The Content-Security-Policy source that allows the page's inline style. */
   readonly styleSource: string;
 };

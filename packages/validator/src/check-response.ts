@@ -20,7 +20,7 @@ export type PlannedStep = {
   readonly kind: string;
   /** The description of the step, such as "writes /etc/motd". */
   readonly words: string;
-  /** The cloud-config line that causes the step. Null if no line does, as for steps that run on every node. */
+  /** The cloud-config line that causes the step. Null if the step does not come from a specific line. */
   readonly line: number | null;
   readonly settings?: readonly { readonly name: string; readonly value: string }[];
 };

@@ -108,7 +108,8 @@ function checkText(bytes: Buffer) {
 
 /**
  * Returns the findings in the format of CoreOS's original web validator, or null if there are none.
- * Throws like `checkText`. (coreos/container-linux-userdata-validator, validate.go)
+ * Throws a CloudinitError or TextEncodingError if the bytes cannot be decoded as text.
+ * (coreos/container-linux-userdata-validator, validate.go)
  */
 function referenceResult(bytes: Buffer): readonly ReferenceEntry[] | null {
   const entries = referenceEntries(parseUserData(userDataText(bytes)));

@@ -10,9 +10,10 @@ import { search } from './search.js';
 
 export type CheckOptions = {
   /**
-   * Looks up a write that got no response in the members' Raft logs after the run. Returns the
-   * index at which it took effect, or 'never' if it is in no log or changed nothing. Returns
-   * undefined if the logs cannot decide that.
+   * Looks up a write that got no response in the members' Raft logs, after the run. Returns:
+   * - the index at which the write took effect
+   * - 'never' if it is in no log or changed nothing
+   * - undefined if the logs are inconclusive
    */
   readonly committed?: CommitLookup;
   /** The keys that existed before the first operation. All other keys start out absent. */
@@ -40,11 +41,11 @@ export type Violation = {
   readonly reason: string;
   /** The smallest subset of the history that was found to contradict itself, in invocation order. */
   readonly operations: readonly Operation[];
-  /** The operation in `operations` that must have taken effect, but cannot be linearized. */
+  /** The operation that cannot be linearized, even though it must have taken effect. It is one of `operations`. */
   readonly impossible: Operation;
   /**
-   * The longest order of this key's operations that is consistent with their responses. No
-   * remaining operation can validly follow it.
+   * The longest valid order of this key's operations, meaning that it is consistent with their
+   * responses. None of the remaining operations can come next.
    */
   readonly order: readonly Operation[];
   /**
@@ -130,8 +131,8 @@ function checkKey(
 }
 
 /**
- * Turns a contradiction into a violation. To show what state the key was in, it orders all
- * operations except the impossible one.
+ * Converts a contradiction to a violation. The violation should show the key's state at that point,
+ * so this searches for a valid order without the impossible operation.
  */
 function explainContradiction(
   { reason, operations: subset }: Contradiction,

@@ -7,7 +7,7 @@ import { groupEquivalentWrites, assignWritersByValue } from './unindexed-writes.
 
 /**
  * Looks up a write in the members' Raft logs after the run. Returns its index, 'never' if it will
- * never take effect, or undefined if the logs cannot decide that.
+ * never take effect, or undefined if the logs are inconclusive.
  */
 export type CommitLookup = (operation: Operation) => number | 'never' | undefined;
 
@@ -143,8 +143,8 @@ class Compiler {
   }
 
   /**
-   * Fills in the step for a successful write. Returns true if the write is excluded from the check
-   * (`isAssumed`), in which case the search does not need the step.
+   * Fills in the step for a successful write. Returns true if the write is not in
+   * `checkedOperations`, in which case the search does not need the step.
    */
   #constrainWrite(step: Step, action: Write, outcome: OkOutcome, isAssumed: boolean): boolean {
     const { node, previous } = outcome;

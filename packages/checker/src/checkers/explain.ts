@@ -1,6 +1,6 @@
-// Explains a violation with a minimal set of contradicting operations and a one-sentence reason.
-// While such a set is tested, writes outside it may take effect at any time, and reads outside it
-// are ignored.
+// Explains a violation with a minimal set of contradicting operations and a one-sentence reason. To
+// test a candidate set, reads outside the set are ignored, and writes outside the set may take
+// effect at any time.
 import type { Operation, Version } from '../history/history.js';
 import {
   describeOperation,
@@ -16,7 +16,7 @@ export type Explanation = {
   readonly reason: string;
   /** The smallest contradicting subset found, in invocation order. */
   readonly operations: readonly Operation[];
-  /** The operation in `operations` that must have taken effect, but cannot be linearized. */
+  /** The operation that cannot be linearized, even though it must have taken effect. It is one of `operations`. */
   readonly impossible: Operation;
 };
 
@@ -33,8 +33,8 @@ export function explain(
   const linearized = new Set(order);
   const blockedEnd = result.blockedStep.end;
   const index = result.blockedStep.expectedIndex + result.blockedStep.staleReadIndex;
-  // The write whose version the blocked operation saw is relevant, even if it was invoked after
-  // that operation returned.
+  // Always include the write whose version the blocked operation saw, even if the write was invoked
+  // after the blocked operation returned.
   const isObservedWrite = (operation: Operation): boolean =>
     index > 0 && writtenIndex(operation) === index;
   const invoked = operations.filter((operation) => {
@@ -89,8 +89,9 @@ function minimize(
 }
 
 /**
- * Returns false only for a proven violation: a contradiction (undefined), or a search that finds no
- * order. Hitting the step limit proves nothing, so it returns true.
+ * Returns false only if a violation is proven: either `problem` is undefined because the operations
+ * contradict each other, or the search finds no valid order. Returns true if the search hits its
+ * step limit.
  */
 function isLinearizable(problem: SearchProblem | undefined): boolean {
   return problem !== undefined && search(problem, 100_000).kind !== 'none';
@@ -156,7 +157,7 @@ export function describeStaleIndex(stale: Operation, earlier: Operation): string
   return `${describeOperation(stale)}, ${gap} ms after ${describeOperation(earlier)}${keySuffix}${storeIndexSuffix}`;
 }
 
-/** Converts a search state to a `Version` for display. */
+/** Converts a search state to a `KeyVersion` for display. */
 export function stateToVersion(state: State): Version | undefined {
   if (!state.present) return undefined;
   const { value = '?', index, createdIndex } = state;

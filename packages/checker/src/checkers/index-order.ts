@@ -7,8 +7,8 @@ import { observedIndex } from '../history/describe.js';
 export type OutOfOrder = { readonly earlier: Operation; readonly stale: Operation };
 
 /**
- * Finds the first operation whose response has a stale index, meaning that another operation had
- * reported a newer one before it was invoked.
+ * Finds the first operation that reported a stale index. An index is stale if another operation had
+ * already returned a newer one when this operation was invoked.
  */
 export function findOutOfOrder(operations: readonly Operation[]): OutOfOrder | undefined {
   const byInvocation = sortBy(operations, (operation) => operation.invokedAt);

@@ -1,7 +1,7 @@
-// Checks lease-based locks against the store's guarantees. Two clients may briefly both believe
-// that they hold a lock, because a client cannot know exactly when its lease expires on the server.
-// So this checks only the order of revisions, which decides whether the store accepts a write that
-// is conditional on holding the lock.
+// Checks that lease-based locks are mutually exclusive. Two clients may briefly both believe that
+// they hold a lock, because a client cannot know exactly when its lease expires on the server.
+// Mutual exclusion is therefore checked by revision and not by time. Revisions decide whether the
+// store accepts a write that is conditional on holding the lock.
 import type { History, LockHold, Mark } from '../history/history.js';
 
 export type LockVerdict =
@@ -23,7 +23,7 @@ const graceMs = 10_000;
 
 /**
  * Checks mutual exclusion and lease expiry. `marks` are the cluster events, such as faults. A lease
- * only has to expire on time while none is in progress.
+ * may expire late if a cluster event was in progress.
  */
 export function checkLocks({ holds = [], marks }: Pick<History, 'holds' | 'marks'>): LockVerdict {
   const queuesByLock = new Map<string, LockHold[]>();

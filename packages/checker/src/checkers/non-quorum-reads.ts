@@ -1,15 +1,15 @@
 // Checks non-quorum reads. A member serves them from its local store, which may lag but never goes
-// backward. So a read must return a state that the key really had. That state must also be at least
-// as recent as the highest index that the member has already reported to this client. `search.ts`
-// checks that the read did not return a future state.
+// backward. So a read must return a state that the key really had. It must also not be older than
+// an earlier response from the same member to the same client. `search.ts` checks that the read did
+// not return a future state.
 import type { Operation } from '../history/history.js';
 import { describeOperation, observedIndex } from '../history/describe.js';
 import type { SearchProblem } from './compile.js';
 import type { ObservedVersion, Step } from './step.js';
 
 /**
- * Returns the lower bound for each non-quorum read: the highest index that its member had already
- * reported to its client.
+ * Returns the minimum store index that each non-quorum read must reflect. This is the highest index
+ * that the same member had already reported to the same client.
  */
 export function computeReadFloors(
   operations: readonly Operation[],
@@ -27,8 +27,9 @@ export function computeReadFloors(
 }
 
 /**
- * Returns the reason why the response to `read` is impossible, or undefined if it is valid. `floor`
- * comes from `computeReadFloors`, and `problem` is the search input for the read's key.
+ * Returns the reason why the response to `read` is impossible, or undefined if it is valid.
+ * `minReadIndex` is the highest index that the member had already reported to this client.
+ * `problem` is the search input for the read's key.
  */
 export function checkNonQuorumRead(
   read: Operation,
@@ -53,8 +54,8 @@ export function checkNonQuorumRead(
 }
 
 /**
- * Checks a read that found the key absent. Its member had applied changes up to `memberIndex`, and
- * possibly further unless `isExact`.
+ * Checks a read that found the key absent. The member that served it had applied changes up to at
+ * least `memberIndex`, or exactly that far if `isExact` is true.
  */
 function checkAbsence(
   read: Operation,

@@ -5,9 +5,9 @@
 // - A read that is valid now is taken immediately, because it changes nothing.
 // - Versions occur in index order, so a write with a known index has only one position.
 //
-// So the search only branches on writes without an index. A write that may never have taken effect
-// is only tried where it enables an otherwise impossible step. No valid order is missed this way,
-// because such a write can be dropped from an order wherever it enables nothing.
+// So the search only branches on writes without an index. A write with an unknown outcome is only
+// tried if it enables a step that would otherwise be impossible. This misses no valid order,
+// because such a write may also never have taken effect.
 import type { SearchProblem } from './compile.js';
 import {
   canApply,
@@ -40,8 +40,8 @@ export function search(problem: SearchProblem, stepsMax: number): SearchResult {
 }
 
 /**
- * A write that the search may apply next. `step` is undefined for a write outside the checked
- * operations. `version` is undefined if no response showed the written version.
+ * A write that the search may apply next. `step` is undefined if the write is not among the checked
+ * operations. `version` is undefined if no response showed the version that it wrote.
  */
 type Move = { readonly step: Step | undefined; readonly version: ObservedVersion | undefined };
 
@@ -52,8 +52,8 @@ type ChoicePoint = {
   moves: readonly Move[];
   nextMoveIndex: number;
   /**
-   * False while guesses still have to be tried, after the other moves. A guess is a write that may
-   * never have taken effect.
+   * Whether the speculative moves have been added or ruled out. They are tried after all other
+   * moves. A speculative move is a write that may never have taken effect.
    */
   hasGuessed: boolean;
   /** Whether this point has been added to `#visited`. */
@@ -68,27 +68,27 @@ class Search {
   readonly #taken: Step[] = [];
   readonly #choicePoints: ChoicePoint[] = [];
   /**
-   * The search states visited since the first dead end, by `#memoKey`. Each entry records how many
-   * unknown-outcome writes of each group had been used. Returning to the state with at least as
-   * many used cannot find anything new.
+   * The search states visited since the first dead end, keyed by `#memoKey`. For each visit, it
+   * records how many unknown-outcome writes had been used from each group. A later visit that has
+   * used at least as many cannot find anything new.
    */
   readonly #visited = new Map<string, ReadonlyMap<WriteGroup, number>[]>();
-  /** The group of each unknown-outcome write in `#taken`. */
+  /** The group of each unknown-outcome write in `#linearized`. */
   readonly #usedGroups: WriteGroup[] = [];
-  /** Whether any unknown-outcome write has a precondition, so that another such write may enable it. */
+  /** Whether any unknown-outcome write has a precondition. If so, one unknown-outcome write may enable another. */
   readonly #hasDependentWrites: boolean;
   #state: State;
   #steps = 0;
-  /** The number of steps in `#taken` that belong to completed operations. */
+  /** The number of steps in `#linearized` that belong to completed operations. */
   #completedCount = 0;
   /** The earliest end time of any pending step. A step that was invoked after this time cannot be taken yet. */
   #earliestEnd = Infinity;
   #urgentStep: Step;
-  /** Whether some pending step is not tied to a known index, so that an unknown-outcome write might enable it. */
+  /** Whether any pending step lacks a known index. An unknown-outcome write might make such a step possible. */
   #hasWaitingStep = false;
   /** The number of completed operations in `#longest`, the longest valid order found so far. */
   #longestCompletedCount = 0;
-  /** The length of the common prefix of `#taken` and the longest order. */
+  /** The length of the common prefix of `#linearized` and the longest order. */
   #sharedPrefixLength = 0;
   #longest: { order: Step[]; state: State; blockedStep: Step };
 
@@ -132,8 +132,8 @@ class Search {
   }
 
   /**
-   * Takes every read that is valid in the current state. Returns false at a dead end, where the
-   * version that a pending read saw has already been overwritten.
+   * Linearizes every read that is valid in the current state. Returns false at a dead end, meaning
+   * that a pending read saw a version that has already been overwritten.
    */
   #takeReads(): boolean {
     const state = this.#state;
@@ -217,7 +217,10 @@ class Search {
     return undefined;
   }
 
-  /** Returns the writes that may come next, excluding guesses (writes that may never have taken effect). */
+  /**
+   * Returns the writes that may come next. Speculative moves (writes that may never have taken
+   * effect) are not included.
+   */
   #findMoves(): readonly Move[] {
     const state = this.#state;
     const version = this.#problem.versions[state.versionCount];
@@ -257,8 +260,8 @@ class Search {
   }
 
   /**
-   * Returns the guesses worth trying: unknown-outcome writes that may come next, and that would
-   * enable a currently impossible step.
+   * Returns the speculative moves worth trying: unknown-outcome writes that may come next, and that
+   * would enable a currently impossible step.
    */
   #findGuesses(): Move[] {
     const moves: Move[] = [];
@@ -319,7 +322,7 @@ class Search {
     if (step.next !== undefined) step.next.previous = step.previous;
   }
 
-  /** Undoes the last `#take`. */
+  /** Undoes the last `#linearize`. */
   #undoTake(): void {
     const step = this.#taken.pop();
     if (step === undefined) return;
@@ -335,8 +338,8 @@ class Search {
   }
 
   /**
-   * Encodes the search state for memoization: the pending steps and the key's state, but not which
-   * unknown-outcome writes were used. Equal strings mean that the rest of the search is the same.
+   * Encodes the search state as a memoization key. It covers the pending steps and the key's state.
+   * It omits which unknown-outcome writes were used, which `#visited` tracks separately.
    */
   #memoKey(): string {
     const { versionCount, index, present, value, createdIndex } = this.#state;

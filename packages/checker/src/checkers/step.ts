@@ -6,8 +6,10 @@ import type { Operation, Precondition } from '../history/history.js';
 export const unobservedIndex = -1;
 
 /**
- * How a step changes the key. `renew`, `rewrite` and `put` all write a value. `renew` assigns a new
- * createdIndex, `rewrite` keeps the existing one, and `put` keeps it only if the key exists.
+ * How a step changes the key:
+ * - `renew` writes a value and assigns a new createdIndex.
+ * - `rewrite` writes a value and keeps the createdIndex.
+ * - `put` writes a value, and keeps the createdIndex if the key exists.
  */
 export type Effect = 'none' | 'renew' | 'rewrite' | 'put' | 'remove';
 
@@ -36,7 +38,10 @@ export type State = {
   readonly versionCount: number;
   /** The index of the latest observed version, or 0 before the first. */
   readonly lastIndex: number;
-  /** The index of the current value: `lastIndex`, or `unobservedIndex` after a write that no response revealed. */
+  /**
+   * The index of the current value. It equals `lastIndex`, except after a write that no response
+   * revealed, when it is `unobservedIndex`.
+   */
   readonly index: number;
   readonly present: boolean;
   readonly value: string | undefined;

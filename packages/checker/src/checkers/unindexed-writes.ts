@@ -43,8 +43,8 @@ export function canWriteVersion(step: Step, version: ObservedVersion): boolean {
 
 /**
  * Groups the unknown-outcome writes that are interchangeable, because they have the same
- * preconditions and effect. Written values that no other operation reads or compares against are
- * treated as equal.
+ * preconditions and effect. A written value is ignored for grouping if no other operation reads it
+ * or compares against it.
  */
 export function groupEquivalentWrites(
   unindexedWrites: readonly Step[],

@@ -41,8 +41,8 @@ export function checkWatch(
     let lastIndex = (watcher.from ?? 1) - 1;
     for (const change of watcher.changes) {
       const id = changeId(change);
-      // A change is new unless it was seen before or, for the watcher's first change, precedes the
-      // requested start index.
+      // A change is new if this watcher has not seen it before. The watcher's first change must
+      // also be at or after the requested start index.
       const isNew = !seen.has(id) && (seen.size > 0 || change.index > lastIndex);
       const reason = checkNextChange(change, lastIndex, isNew, changesById.get(id));
       if (reason !== undefined) return createViolation(watcher, change.index, reason);

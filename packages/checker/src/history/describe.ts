@@ -60,8 +60,8 @@ export function describeVersion(version: Version | undefined): string {
 }
 
 /**
- * Returns the index at which a successful write took effect, or 0 if the operation is no such write
- * or the response has no index.
+ * Returns the index at which a successful write took effect. Returns 0 for any other operation, or
+ * if the response has no index.
  */
 export function writtenIndex({ action, outcome }: Operation): number {
   if (action.kind === 'get' || outcome.kind !== 'ok') return 0;

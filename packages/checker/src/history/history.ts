@@ -1,6 +1,5 @@
 // The history of client requests and responses, which is the input of every checker. It is recorded
-// by the code that drives the clients, such as the simulation, a workload on a live cluster, or a
-// test. This package does not depend on which.
+// by whatever drives the clients: the simulation, a workload on a live cluster, or a test.
 
 /**
  * A key's value as a client saw it, with the store's indexes. An index is 0 if it was not reported,
@@ -71,8 +70,8 @@ export type Outcome =
 
 /**
  * One request. Each client has at most one request in flight. After an unknown outcome or a
- * reconnect, it continues under a new client ID, because non-quorum reads are checked per client
- * and member.
+ * reconnect, the client must switch to a new client ID, because non-quorum reads are checked per
+ * client and member.
  */
 export type Operation = {
   readonly client: number;
@@ -120,11 +119,11 @@ export type LockHold = {
   /** When the client's last attempt to renew the lease ended, successfully or not. */
   readonly leftAt: number;
   /**
-   * The last time at which the key is known to have existed: the send time of the last request
-   * whose response showed it.
+   * The last time at which the key is known to have existed. This is when the client sent the last
+   * request whose response showed the key.
    */
   readonly seenAt: number;
-  /** When the client learned that the key was gone, if it had not released the key itself. */
+  /** When the client learned that its key was gone. Undefined if the client released the key itself. */
   readonly goneAt?: number;
 };
 
@@ -157,13 +156,13 @@ export type Watcher = {
   readonly cleared?: readonly IndexCleared[];
 };
 
-/**
- * A gap in a watch. The watcher had seen every change up to `after`, and resumed at `next`. A v3
- * watcher also tries to read the missing revision, and sets `isKept` if the store still has it.
- */
+/** A gap in a watch, caused by an index that the store had already discarded. */
 export type IndexCleared = {
+  /** The index up to which the watcher had seen every change. */
   readonly after: number;
+  /** The index at which the watcher resumed. */
   readonly next: number;
+  /** Whether a read at the missing revision still succeeded. Only v3 watchers try this. */
   readonly isKept?: boolean;
 };
 

@@ -4,9 +4,9 @@ import type { Change, History, Mark, Operation, Version } from './history.js';
 import { writtenIndex } from './describe.js';
 
 /**
- * Returns the acknowledged writes that were lost, according to `final`, the state after the run. A
- * write is lost if the key's final version is older than the write, or if the key is missing from
- * `final` although no delete can have removed it.
+ * Returns the acknowledged writes that were lost. `final` is the store's state after the run. A
+ * write is lost if the key's final version is older than the write, or has the same index but
+ * another value. It is also lost if the key is missing and no delete can explain that.
  */
 export function lostWrites(
   history: History,
@@ -67,7 +67,7 @@ export function writeGaps(history: History, count = 10): readonly WriteGap[] {
   }
   if (to !== undefined && earliestInvocation < Infinity)
     gaps.push({ from: earliestInvocation, to });
-  // Look up the fault only for the longest gaps, because each lookup scans all marks.
+  // Look up the fault only for the longest gaps, because each lookup scans all cluster events.
   return gaps
     .map((gap) => ({ ...gap, milliseconds: gap.to - gap.from }))
     .sort((a, b) => b.milliseconds - a.milliseconds)

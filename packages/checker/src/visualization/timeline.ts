@@ -101,7 +101,7 @@ type PositionedMark = {
   readonly to: number;
 };
 
-/** Places each mark in the first row where it and its label do not overlap an earlier mark. */
+/** Places each cluster event in the first row where it and its label do not overlap an earlier event. */
 function assignRows(
   marks: readonly Mark[],
   toX: (time: number) => number,

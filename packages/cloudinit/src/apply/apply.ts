@@ -27,10 +27,11 @@ export async function applyPlan(
     readonly logger?: Logger;
     readonly signal?: AbortSignal;
     /**
-     * Called for each log line as it is produced, since starting a unit can take a long time.
-     * `onProblem` does the same for problems.
+     * Called for each log line while the plan is still running, because a step such as starting a
+     * unit can take a long time.
      */
     readonly onLine?: (line: string) => void;
+    /** Called for each problem (a failure that does not stop the run) as soon as its step has finished. */
     readonly onProblem?: (problem: string) => void;
     /** Called for each failed step. If set, the remaining steps still run. */
     readonly onFailure?: (failure: CloudinitError) => void;

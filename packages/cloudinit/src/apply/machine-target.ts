@@ -1,7 +1,7 @@
 // The target that applies a plan to the real machine, through its files, its user management tools
-// and systemd. The original talks to systemd over D-Bus, while this sends the same requests with
-// systemctl(1). A node applies its config on every boot, so each operation only runs one program
-// and waits for it.
+// and systemd. The original coreos-cloudinit talks to systemd over D-Bus. This target sends the
+// same requests with systemctl(1). A node applies its config on every boot, so operations are kept
+// cheap: they just run a program and wait for it.
 import { existsSync, lstatSync, readdirSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
@@ -116,8 +116,8 @@ const unitDirs = [
 const managerSocket = 'run/systemd/private';
 
 /**
- * Whether systemd is running and no unit file has changed since it started. If so, daemon-reload
- * can be skipped, which saves about the time of running a small program. (systemd.unit(5), Unit
+ * Returns true if systemd is running and no unit file has changed since it started. Skipping
+ * daemon-reload then saves about as much time as running a small program. (systemd.unit(5), Unit
  * File Load Path)
  */
 function areUnitsLoaded(root: string): boolean {

@@ -18,7 +18,7 @@ import type { Addresses } from '../read/substitute.js';
 import { environmentVariables } from '../read/substitute.js';
 
 export type Step = Action & {
-  /** The config line that causes this step. Absent if no line does, as for steps that run on every machine. */
+  /** The config line that causes this step. Absent if the step does not come from a specific line. */
   readonly line?: number;
 };
 
@@ -266,9 +266,11 @@ function validateUnitNames(unit: UnitConfig): void {
 }
 
 /**
- * Returns all units to install, in order: the config's own units, those that carry the etcd, fleet
- * and locksmith settings, and those that the `update` section requires. Units with the same name
- * are not merged.
+ * Returns all units to install, in this order:
+ * - the units listed in the config
+ * - the units with drop-ins for the etcd, fleet and locksmith settings
+ * - the units that the `update` section restarts or stops
+ * Units with the same name are not merged.
  */
 function collectUnits(config: CloudConfig): UnitConfig[] {
   const sectionLine = (section: string): number => config.lines.get(`coreos.${section}`) ?? 0;

@@ -87,8 +87,8 @@ function validateKeySetName(name: string): void {
 }
 
 /**
- * Whether `root` is the real `/` (or a link to it) of a machine that is not CoreOS. A typo must not
- * reconfigure a developer's laptop.
+ * Whether `root` is the real `/` (or a link to it) of a machine that is not CoreOS. This check
+ * keeps a typo from reconfiguring a developer's laptop.
  */
 function isNonCoreosSystemRoot(root: string): boolean {
   const [rootStats, systemRootStats] = [statSync(root), statSync('/')];
@@ -155,9 +155,9 @@ class DirectoryFiles implements RootFiles {
   }
 
   /**
-   * Writes to a temporary file and renames it into place. A file that is already up to date is left
-   * alone, so that systemd need not reload it. Returns a problem message if the owner could not be
-   * set.
+   * Writes to a temporary file and renames it into place. If no owner is requested and the file is
+   * already up to date, it is left alone, so that systemd need not reload it. Returns a problem
+   * message if the owner could not be set.
    */
   write(path: string, bytes: Buffer | string, mode: number, owner = ''): string | undefined {
     const target = this.preparePath(path);

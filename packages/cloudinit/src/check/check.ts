@@ -16,8 +16,8 @@ export type Check = {
 };
 
 /**
- * For each rule, the other rules that describe the same problem better. If one of those has a
- * finding at the same position, the rule's own finding is dropped.
+ * Maps a rule to the rules that describe the same problem better. A finding is dropped if a better
+ * rule reports the same position.
  */
 const supersededBy: Partial<Record<RuleId, readonly RuleId[]>> = {
   'misplaced-key': ['unknown-key'],
@@ -77,8 +77,8 @@ function rejectUnsupportedKind({ kind }: UserData): readonly Finding[] {
 }
 
 function deduplicate(findings: readonly Finding[]): Finding[] {
-  // Findings of 'unfilled-discovery' are matched by line only. They point at the URL, whereas the
-  // finding that they supersede points at the key before it.
+  // Match 'unfilled-discovery' findings by line and ignore the column. Such a finding points at the
+  // URL, whereas the finding that it supersedes points at the key.
   const toLocationKey = ({ line, column }: Finding, rule: RuleId): string =>
     `${line}:${rule === 'unfilled-discovery' ? '' : column} ${rule}`;
   const locationKeys = new Set(findings.map((finding) => toLocationKey(finding, finding.rule)));

@@ -38,7 +38,7 @@ export type ParseOptions = {
    * to the advice.
    */
   readonly notes?: readonly Note[];
-  /** Set to false to save time if nobody reads the findings' hints. Many hints are then omitted. */
+  /** Set to false to save time if the caller does not show hints. Many findings then have no hint. */
   readonly withHints?: boolean;
 };
 
@@ -81,8 +81,8 @@ export function parseUserData(
     },
     findings: validateTree(tree.root, text, { release: rules, withHints }),
     /**
-     * Computed lazily, because it is a third of the checking work. Booting a node does not need it,
-     * and neither does a report in the original coreos-cloudinit's format.
+     * Computed lazily, because it is a third of the checking work. It is not needed to boot a node,
+     * or for a report in the original coreos-cloudinit's format.
      */
     get advice() {
       advice ??= [

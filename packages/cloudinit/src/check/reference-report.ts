@@ -1,5 +1,5 @@
-// The validation report in the original coreos-cloudinit's format, as its command printed it and
-// its web service returned it.
+// The legacy report format: findings as the original coreos-cloudinit command printed them and its
+// web service returned them.
 import type { UserData } from './parse.js';
 import type { Finding } from './findings/findings.js';
 import type { Severity } from './findings/rule.js';

@@ -52,8 +52,8 @@ export type UnitConfig = {
   readonly mask: boolean;
   readonly dropIns: readonly DropInConfig[];
   /**
-   * The config line that defines the unit. For an implicit unit such as etcd2.service, the line of
-   * the section that configures it. 0 if there is none.
+   * The config line that defines the unit, or 0 if there is none. For a generated unit such as
+   * etcd2.service, this is the line of the section that configures it.
    */
   readonly line: number;
 };

@@ -1,5 +1,5 @@
-// Translates etcd 0.4 settings for etcd2, the only version that Corral runs. Although etcd2 still
-// accepts the old address flags, they are converted to the equivalent etcd2 settings too.
+// Converts etcd 0.4 settings for etcd2, because Corral does not run etcd 0.4. The old address flags
+// are converted too, even though etcd2 still accepts them.
 import { etcd2Options } from './options.js';
 import type { Assignment } from './cloud-config.js';
 

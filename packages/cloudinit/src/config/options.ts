@@ -1,7 +1,7 @@
 // The key, type and environment variable of each option in coreos.etcd, etcd2, fleet, flannel and
-// locksmith. Generated files list the variables in this order. (coreos-cloudinit 1.9.3, config
-// package. The username and password keys, enable_pprof and strict_reconfig_check are from later
-// releases, and are also accepted.)
+// locksmith. Generated files list the variables in this order.
+// The tables follow the config package of coreos-cloudinit 1.9.3. They also include keys from later
+// releases: the username and password keys, enable_pprof and strict_reconfig_check.
 
 export type OptionType = 'string' | 'bool' | 'int' | 'float';
 

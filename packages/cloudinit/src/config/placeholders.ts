@@ -1,5 +1,5 @@
-// Detects template placeholders that were never filled in. The patterns avoid backtracking, so none
-// scans the text twice.
+// Detects template placeholders that were never filled in. The patterns are written to avoid
+// excessive backtracking.
 
 /** An IP address whose leading octets are masked with x, such as x.x.x.1. */
 const maskedAddressPattern = /\b[xX]{1,3}\.[xX]{1,3}\.[xX\d]{1,3}\.[xX\d]{1,3}\b/;

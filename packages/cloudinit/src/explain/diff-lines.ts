@@ -2,11 +2,9 @@
 
 type Edit = {
   readonly mark: ' ' | '-' | '+';
-  /**
-   * The line's 0-based index in the old text (`before`) and in the new text (`after`). If one text
-   * lacks the line, its index is where the line would be.
-   */
+  /** The line's 0-based index in the old text. For an added line, this is where it is inserted. */
   readonly before: number;
+  /** The line's 0-based index in the new text. For a removed line, this is where it would have been. */
   readonly after: number;
 };
 

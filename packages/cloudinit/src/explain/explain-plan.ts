@@ -46,7 +46,7 @@ export type ExplainedStep = {
   readonly subject: string;
   /** A one-line, plain-text description of the step without a final period, such as "writes /etc/motd". */
   readonly words: string;
-  /** The cloud-config line that causes the step. Null if no line does, as for steps that run on every node. */
+  /** The cloud-config line that causes the step. Null if the step does not come from a specific line. */
   readonly line: number | null;
   readonly file?: ExplainedFile;
   readonly settings?: readonly Setting[];
@@ -191,8 +191,8 @@ function explainFile(step: Step & { readonly kind: 'file' }): Explanation {
 }
 
 /**
- * What the config writes for each unit, by unit name: whether it writes the unit file itself (not
- * just drop-ins), and whether any of the files has an [Install] section.
+ * Describes the files that the config writes for each unit, by unit name. `hasUnitFile` is false if
+ * it only writes drop-ins. `hasInstall` is true if any of the files has an [Install] section.
  */
 type UnitInfos = ReadonlyMap<
   string,

@@ -22,8 +22,8 @@ export function parseAddress(text: string): string | undefined {
 export function parseCidr(text: string): Cidr | undefined {
   const [, addressText = '', digits = ''] = /^([^/]*)\/(\d{1,3})$/.exec(text) ?? [];
   const address = parseAddress(addressText);
-  // Reject IPv4-mapped IPv6 addresses. They are parsed as IPv4, but their prefix length refers to
-  // the IPv6 form.
+  // Reject IPv4-mapped IPv6 addresses. They are parsed as IPv4, but the prefix length would be
+  // counted in IPv6 bits.
   if (address === undefined || isIPv4(address) !== isIPv4(addressText)) return undefined;
   const bitString = toBits(address);
   const prefixLength = Number(digits);

@@ -15,7 +15,7 @@ export type Converter = (typeof converters)[number];
 
 /**
  * Converts a provider's network configuration to systemd-networkd units. Throws a CloudinitError
- * (E_NETCONF) if it is invalid. The format of `network` depends on the converter:
+ * (E_NETCONF) if it is invalid. The content of `network` depends on the format:
  * - debian: the text of an interfaces(5) file
  * - digitalocean and packet: the document from the metadata service
  * - vmware: the guestinfo keys and their values

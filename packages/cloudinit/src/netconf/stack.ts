@@ -13,8 +13,8 @@ export type Layer = {
 const levelsMax = 50;
 
 /**
- * Converts layers to interfaces, sorted by name, and works out what is stacked on each. If two
- * layers have the same name, the later one wins.
+ * Converts declarations to interfaces, sorted by name, and finds the VLANs and bonds on top of
+ * each. If a name is declared twice, the later declaration wins.
  */
 export function stackInterfaces(declaredLayers: readonly Layer[]): Interface[] {
   const layers = new Map<string, Layer>();

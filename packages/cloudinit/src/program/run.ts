@@ -123,8 +123,8 @@ async function run(options: Arguments, io: ProcessIo, machine: Machine): Promise
     () => options.converter && convertNetconf(options.converter, metadata.network),
   );
   if (network === undefined) return 1;
-  // Unlike the original coreos-cloudinit, this program may run on a laptop. Forgetting -root there
-  // must not reconfigure the laptop.
+  // Refuse to apply a config to a machine that is not CoreOS. Unlike the original coreos-cloudinit,
+  // this program may run on a laptop, which a forgotten -root flag would reconfigure.
   if (options.root === '' && !existsSync(join(machine.root, coreosDir))) {
     log(`this machine is not a CoreOS node (no ${coreosDir}): specify a directory with -root=DIR`);
     return 1;

@@ -2,9 +2,9 @@
 // lists, values on the same line as their key, and literal block scalars ("|"). Any other input,
 // including all invalid input, falls back to the YAML library.
 //
-// The library alone would miss the goal of checking a 64 KiB file within 150 ms, including startup.
-// It needs 150 to 270 ms of CPU time, and this parser 110 to 120 ms. A boot with a small file would
-// also take 15 ms longer. `node bench/cloudinit.js` measures this.
+// The goal is to check a 64 KiB file within 150 ms, including startup. That takes 110 to 120 ms of
+// CPU time with this parser, but 150 to 270 ms with the library. The library would also add 15 ms
+// to a boot with a small file. `node bench/cloudinit.js` measures this.
 import { limits } from './limits.js';
 import { resolvePlainScalar, createScalarNode } from './scalars.js';
 import { splitLinesCached } from './text-lines.js';
@@ -46,9 +46,10 @@ class FastReader {
   readonly #lines: readonly string[];
   /** The number of lines. Text after the last newline counts as a line unless it is empty. */
   readonly #lineCount: number;
-  /** The current line: its 0-based index, its text, and the column where its content starts. */
+  /** The 0-based index of the current line. */
   #lineIndex = -1;
   #lineText = '';
+  /** The column at which the content of the current line starts. */
   #column = 0;
   #nodeCount = 0;
   #depth = 0;

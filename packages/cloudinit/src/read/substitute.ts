@@ -28,8 +28,8 @@ export function substitute(text: string, addresses: Addresses): string {
 }
 
 /**
- * Returns the variables in `text` that have no address, and so would be replaced with nothing, as
- * in `http://:2379`.
+ * Returns the address variables that `text` uses but that have no value. Substituting them would
+ * produce text such as `http://:2379`.
  */
 export function unresolvedNames(text: string, addresses: Addresses): readonly string[] {
   return (

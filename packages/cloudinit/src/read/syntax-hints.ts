@@ -27,8 +27,8 @@ export type SyntaxHint = { readonly position: Position; readonly hint: string | 
  * libyaml's error message, and `position` is where the YAML library stopped.
  */
 export function explainSyntax(message: string, position: Position, lines: YamlLines): SyntaxHint {
-  // The "<document start>" error is only detected below the line that causes it, so look at the
-  // line above.
+  // The "<document start>" error is reported at a later line than its cause, so look at an earlier
+  // line.
   const line = message.endsWith('<document start>') ? lines.findLineAbove(position) : position.line;
   const placeholder = templatePattern.exec(lines.lineText(line))?.[0];
   if (placeholder !== undefined)

@@ -12,8 +12,8 @@ export function splitLinesCached(text: string): readonly string[] {
 }
 
 /**
- * Splits text into lines. Text without a CR is split on the string "
- * ", which is many times faster than the regular expression.
+ * Splits text into lines. Text without a CR is split on a plain LF, which is many times faster than
+ * using the regular expression.
  */
 export function splitLines(text: string): string[] {
   return text.split(text.includes('\r') ? lineEndingPattern : '\n');

@@ -16,8 +16,9 @@ export type MapEntry = {
   /** The normalized key, with each "-" replaced by "_". */
   readonly key: string;
   /**
-   * The key as written, used to find its line the way the original coreos-cloudinit does. Undefined
-   * for a non-string key, which that search cannot find.
+   * The key as written in the source. Used to reproduce the line numbers of the original
+   * coreos-cloudinit, which searches the text for the key. Undefined if the key is not a string,
+   * because that search cannot find it.
    */
   readonly rawKey: string | undefined;
   readonly keyPosition: Position;

@@ -1,6 +1,6 @@
-// Converts errors from the YAML library to the messages and line numbers that the original
-// coreos-cloudinit prints, which uses libyaml. Its line number is 0-based for scanner errors, and
-// always 1 for errors in later phases.
+// Converts errors from the YAML library to the messages and line numbers of the original
+// coreos-cloudinit, which uses libyaml. The original reports a 0-based line number for scanner
+// errors, and line 1 for errors in later phases.
 import type { Document, LineCounter } from 'yaml';
 import { describeCharacter } from './lookalikes.js';
 import { explainSyntax } from './syntax-hints.js';
@@ -12,7 +12,7 @@ export class YamlError extends Error {
   readonly position: Position;
   /** The line number that the original coreos-cloudinit reports. */
   readonly referenceLine: number;
-  /** The message that the original coreos-cloudinit reports. `message` differs where that wording is unhelpful. */
+  /** The message that the original coreos-cloudinit reports. If it is unhelpful, `message` has a clearer one. */
   readonly referenceMessage: string;
   readonly hint: string | undefined;
 
@@ -123,8 +123,8 @@ function predictLibyamlError(
       if (position.column > lines.contentColumn(line))
         return { message, line: lines.findColonLine(position) };
       if (lines.textFrom(position).startsWith('- ')) return { message: missingKeyMessage, line };
-      // This line has no colon. If it is the first of its block, libyaml takes it for a plain
-      // value. Otherwise it takes it for a key that lacks its colon.
+      // This line has no colon. libyaml treats the first line of a block as a plain value, and any
+      // later line as a key with a missing colon.
       const previousLine = lines.findLineAbove(position);
       const isFirstKey = previousLine === 0 || lines.contentColumn(previousLine) < position.column;
       return {

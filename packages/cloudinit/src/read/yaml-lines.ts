@@ -102,8 +102,8 @@ export class YamlLines {
   }
 
   /**
-   * Whether the line is indented further than the hyphen of the preceding list, but less than the
-   * content of its items.
+   * Whether the line's indentation falls between two valid columns of the preceding list: to the
+   * right of its hyphens, but to the left of its items' content.
    */
   isBetweenItems(line: number): boolean {
     const column = this.contentColumn(line);

@@ -8,7 +8,7 @@ const timeoutMs = 5 * 60_000;
 
 /**
  * Resolves to the first source that becomes available. Resolves to undefined after five minutes, or
- * as soon as no source can still appear.
+ * sooner if all sources are permanently unavailable.
  */
 export async function chooseSource(
   sources: readonly DataSource[],

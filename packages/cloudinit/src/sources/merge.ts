@@ -25,8 +25,8 @@ export function mergeMetadata(
 }
 
 /**
- * Returns the machine's addresses from the platform's metadata. A missing one falls back to its
- * COREOS_* variable, which the systemd unit passes in from /etc/environment.
+ * Returns the machine's addresses from the platform's metadata. If an address is missing, uses the
+ * corresponding COREOS_* environment variable, which the systemd unit loads from /etc/environment.
  */
 export function resolveAddresses(
   { addresses }: Pick<Metadata, 'addresses'>,

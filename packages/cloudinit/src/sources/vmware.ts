@@ -40,8 +40,8 @@ const alternativesHint =
   'pass an OVF environment with -from-vmware-ovf-env=FILE, or a file with -from-file=FILE';
 
 /**
- * Reads the guestinfo keys by running vmware-rpctool. It queries the hypervisor with special CPU
- * instructions that Node cannot execute.
+ * Reads the guestinfo keys by running vmware-rpctool. The tool is needed because querying the
+ * hypervisor takes special CPU instructions that Node cannot execute.
  */
 export function guestinfoSource(
   productFile: string,

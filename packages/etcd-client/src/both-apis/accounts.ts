@@ -41,7 +41,7 @@ export type Grant = {
   readonly pattern: string | undefined;
 };
 
-/** Methods reject with the errors of their API's client. */
+/** Manages the users and roles of one API version. Methods reject with the errors of that API's client. */
 export interface Accounts {
   readonly api: 'v2' | 'v3';
   /** False when the server does not serve this API. */
@@ -71,7 +71,10 @@ export function skipped(reason: string): Outcome {
   return { changed: false, skipped: reason };
 }
 
-/** Awaits `request`, and resolves to undefined if the requested user or role does not exist. */
+/**
+ * Awaits `request`. Resolves to undefined if it fails with a state conflict: the user or role does
+ * not exist, or the change was already made.
+ */
 export async function unlessMissing<T>(api: Accounts, request: Promise<T>): Promise<T | undefined> {
   try {
     return await request;

@@ -8,8 +8,8 @@ import { Etcd3ApiError } from '../v3/errors.js';
 const grpcUnimplemented = 12;
 
 /**
- * Whether the server reports version 3 or later. Check this before making a v3 call. With a client
- * certificate that call uses gRPC, and a server without gRPC then looks the same as one that is
+ * Whether the server reports version 3 or later. Check this before making a v3 call. A client with
+ * a certificate makes v3 calls over gRPC, and cannot tell a server without gRPC from one that is
  * down.
  */
 export async function reportsV3(options: EtcdClientOptions, signal: AbortSignal): Promise<boolean> {

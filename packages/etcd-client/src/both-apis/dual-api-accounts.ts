@@ -1,6 +1,6 @@
 // Runs a user, role or auth command on both the v2 and the v3 API, which keep separate accounts.
-// The "primary" API is the one whose syntax the command uses. It is changed first, and determines
-// the output and the error messages.
+// The primary API is the one whose syntax the command uses, and the other one is the secondary. The
+// primary is changed first, and determines the output and the error messages.
 import type { Permissions } from '../auth.js';
 import type { EtcdClientOptions } from '../sender.js';
 import { errorText } from '../command-line/error-text.js';
@@ -44,9 +44,9 @@ export class BothAccounts implements Disposable {
   }
 
   /**
-   * Applies a change to both APIs: first to the primary by calling `request`, then to the other. If
-   * the primary already has the change but the other does not, succeeds with undefined. A command
-   * that failed halfway can therefore be retried.
+   * Applies a change to both APIs: first to the primary by calling `request`, then to the
+   * secondary. If only the secondary needed the change, resolves to undefined. A command that
+   * failed halfway can therefore be retried.
    */
   async change<T>(change: Change, request: () => Promise<T>): Promise<T | undefined> {
     const [primary, other] = [this.#primary, this.#other];
@@ -106,7 +106,7 @@ export class BothAccounts implements Disposable {
     return sortedUnion(await this.#read((api) => api.rolesOf(user)));
   }
 
-  /** Lists the role's permissions in the primary API, followed by those that only the other API has. */
+  /** Lists the role's permissions in the primary API, followed by those that only the secondary API has. */
   async permissionsOf(role: string): Promise<Permissions> {
     const [primary, other] = await this.#read((api) => api.grantsOf(role));
     const isInPrimary = ({ access, pattern }: Grant): boolean =>
@@ -132,7 +132,7 @@ export class BothAccounts implements Disposable {
     this.#v3.close();
   }
 
-  /** Checks access to the other API. Resolves to false if the server does not serve it. */
+  /** Checks access to the secondary API. Resolves to false if the server does not serve it. */
   async #checkOther(): Promise<boolean> {
     const [primary, other] = [this.#primary, this.#other];
     try {
@@ -149,8 +149,8 @@ export class BothAccounts implements Disposable {
   }
 
   /**
-   * Returns a "skipped" outcome if `user add` names a user that exists only in the other API. That
-   * user may be a different person, whose password must not be replaced.
+   * Returns a "skipped" outcome if `user add` names a user that exists only in the secondary API.
+   * That user may be a different person, whose password must not be replaced.
    */
   async #checkNameClash(change: Change): Promise<Outcome | undefined> {
     if (change.kind !== 'add user') return undefined;
@@ -161,8 +161,9 @@ export class BothAccounts implements Disposable {
   }
 
   /**
-   * Returns `change` without any revocation that must not be mirrored. A v3 command revokes one key
-   * range, but another range with the same v2 pattern may still grant the access.
+   * Returns the part of `change` that should be mirrored. A v3 command revokes one key range, but
+   * another range with the same v2 pattern may still grant the access. Such a revocation is left
+   * out.
    */
   async #changeToMirror(change: Change): Promise<Change> {
     const isV3PermissionChange = change.kind === 'set permission' && this.#primary === this.#v3;

@@ -88,7 +88,10 @@ export function v2Warnings(
   ];
 }
 
-/** Returns a warning if authentication remains off in v3. `disabledReason` is set only in that case. */
+/**
+ * Returns a warning if authentication remains off in v3, which the caller indicates by passing
+ * `disabledReason`.
+ */
 export function v3Warnings(
   disabledReason: string | undefined,
   launcher?: Launcher,
@@ -131,8 +134,8 @@ export async function unprotectedKeyWarnings(
 }
 
 /**
- * Returns a warning that `api` could not be checked for unprotected keys. There is none if `error`
- * shows that the API is not served or already requires a user.
+ * Returns a warning that `api` could not be checked for unprotected keys. Returns no warning if
+ * `error` shows that the API is not served or already requires a user.
  */
 function checkFailureWarnings(api: Api, error: unknown): readonly string[] {
   if (isApiMissingError(error) || httpStatusOf(error) === 404) return [];
@@ -165,7 +168,7 @@ function formatProtectCommands(commands: readonly string[]): string {
 
 // Deprecated aliases for names that earlier releases exported.
 export {
-  /** @deprecated Use `createLauncher`. */
+  /** @deprecated Use `createCommandPrefixer`. */
   createLauncher as launcherOf,
 };
 export {

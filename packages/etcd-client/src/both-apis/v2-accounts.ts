@@ -1,4 +1,4 @@
-// Implements `Accounts` for the v2 API.
+// Implements `AccountsApi` for the v2 API.
 import type { Permissions } from '../auth.js';
 import type { CallOptions, EtcdClientOptions } from '../sender.js';
 import { isEtcdError } from '../errors.js';
@@ -154,8 +154,8 @@ export class V2Accounts implements Accounts {
   }
 
   /**
-   * Revokes the role from all users, then deletes it. v3 does this automatically. In v2, the users
-   * would otherwise regain the role as soon as one with the same name is created.
+   * Revokes the role from all users, then deletes it. Unlike v3, v2 does not revoke a deleted role,
+   * so the users would regain it as soon as a role with the same name is created.
    */
   async #removeRole(role: string): Promise<Outcome> {
     const { auth } = this.#client;

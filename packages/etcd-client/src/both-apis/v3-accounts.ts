@@ -1,4 +1,4 @@
-// Implements `Accounts` for the v3 API.
+// Implements `AccountsApi` for the v3 API.
 import { failures } from '@corral/etcd3';
 import type { CallOptions, EtcdClientOptions } from '../sender.js';
 import { Etcd3Caller } from '../v3/caller.js';
@@ -179,7 +179,7 @@ export class V3Accounts implements Accounts {
     if (currentRoles === undefined) return isGrant ? skipped(`it has no user ${user}`) : unchanged;
     let outcome = unchanged;
     for (const role of roles.filter((name) => currentRoles.includes(name) !== isGrant)) {
-      // Behave like v2, where the root user cannot lose the root role, and that role exists without
+      // Match v2, where the root user cannot lose the root role, and the root role exists without
       // `role add`.
       if (!isGrant && user === rootName && role === rootName) continue;
       if (isGrant && role === rootName) await this.apply({ kind: 'add role', role });

@@ -1,13 +1,13 @@
 // Locates the `etcd2` executable, which runs the commands that access a member's data files. Only
-// the store's package knows their format. It cannot be imported here, because it depends on this
-// package.
+// the kv-raft package knows the format of those files. Importing kv-raft here would create a
+// dependency cycle.
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { errorMessage } from '@corral/kit';
 
 export const storeProgram = 'etcd2';
 
-/** Formats the error for a store executable that cannot be started. `task` is a verb phrase such as "back up". */
+/** Formats the error message for when `etcd2` cannot be started. `task` is a verb phrase such as "back up". */
 export function formatStartError(task: string, error: unknown): string {
   const reason = `this requires the program ${storeProgram}, which cannot be started: ${errorMessage(error)}`;
   return `cannot ${task}: ${reason}. Put ${storeProgram} on PATH`;

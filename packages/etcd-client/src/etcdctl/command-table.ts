@@ -6,8 +6,10 @@ export type Flag = {
   /** The full name, followed by its short forms. */
   readonly names: readonly string[];
   /**
-   * Describes the flag's value, and is absent for a boolean flag. Help shows `text` as the
-   * placeholder, and also shows `defaultValue`. `many` makes the flag repeatable.
+   * Describes the flag's value. Absent for a boolean flag.
+   * - `text` is the placeholder that help shows.
+   * - `defaultValue` is the default that help shows.
+   * - `many` makes the flag repeatable.
    */
   readonly value?: { readonly text: string; readonly defaultValue?: string; readonly many?: true };
   readonly usage: string;

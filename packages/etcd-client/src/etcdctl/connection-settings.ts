@@ -20,7 +20,8 @@ export async function readEndpoints(parsed: ParsedCommandLine, io: Io): Promise<
     });
   }
   const sources = ['endpoints', 'endpoint', 'peers'];
-  // If Corral set ETCDCTL_ENDPOINTS, let all three flags override it. Normally, only --endpoints does.
+  // If Corral set ETCDCTL_ENDPOINTS, let --endpoint and --peers override it too. Normally, only
+  // --endpoints does.
   if (isSetByCorral('ETCDCTL_ENDPOINTS', io.environment)) {
     const flagValue = sources.map((name) => readSetting(parsed, {}, name)).find(Boolean);
     if (flagValue !== undefined) return parseEndpointList(flagValue);

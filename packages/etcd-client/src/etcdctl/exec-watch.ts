@@ -9,8 +9,9 @@ import type { CommandContext } from './context.js';
 
 /**
  * Runs until it is interrupted (exit code 0), the watch fails, or the program cannot be started
- * (exit code 1). `--after-index N` starts at index N + 1, as in `watch`. etcdctl 2.3 started at N +
- * 2 (#5741).
+ * (exit code 1).
+ *
+ * `--after-index N` starts at index N+1, as in `watch`. etcdctl 2.3 started at N+2 (#5741).
  */
 export async function runExecWatch(context: CommandContext): Promise<number> {
   const { parsed, client, signal } = context;

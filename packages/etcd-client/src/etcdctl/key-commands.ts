@@ -126,7 +126,8 @@ async function remove(context: CommandContext, key: string): Promise<number> {
 
 /**
  * Watches a key in both APIs. Prints v3 changes as they arrive, and exits after the first v2
- * change, as the respective etcdctl would. If one API rejects the user, the other is still watched.
+ * change. This matches the behavior of each API's own etcdctl. If one API rejects the user, the
+ * other is still watched.
  */
 async function watchBoth(context: CommandContext, key: string): Promise<number> {
   const { watchV3 } = await import('./v3-keys.js');

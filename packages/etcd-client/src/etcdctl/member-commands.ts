@@ -170,10 +170,11 @@ async function checkMember(
 }
 
 /**
- * Detects a dead member that only looks healthy because another member responds at its client URL,
- * as happens behind a load balancer. Returns the ID of that other member. A member counts as dead
- * only if all its peer URLs refuse connections, because a live one may reject our TLS handshake or
- * be unreachable from here.
+ * Detects a dead member that looks healthy because another member responds at its client URL, as
+ * happens behind a load balancer. Returns the ID of the responding member.
+ *
+ * A member counts as dead only if all its peer URLs refuse connections. Other errors prove nothing,
+ * because a live member may reject our TLS handshake or be unreachable from here.
  */
 async function findSubstituteResponder(
   { id, peerUrls }: MemberInfo,

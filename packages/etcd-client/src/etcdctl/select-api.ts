@@ -22,8 +22,8 @@ export type Api = '2' | '3';
 export function selectApi(argv: readonly string[], variable?: string): Api {
   const args = argv[0] === 'help' ? argv.slice(1) : argv;
   if (variable === undefined) {
-    // First match with the credential flags of both APIs allowed. Those flags select the API only
-    // if the rest of the command line is valid in both.
+    // First try both APIs with either set of credential flags allowed. The credential flags decide
+    // only if this finds no single match.
     const [fitsV2, fitsV3] = [matchV2(args, true) === 'all', isValidV3Command(args)];
     if (fitsV2 !== fitsV3) return fitsV2 ? '2' : '3';
   }
@@ -34,8 +34,8 @@ export function selectApi(argv: readonly string[], variable?: string): Api {
 }
 
 /**
- * Whether a v2 command line can be rerun with v3. It must be valid there and target the same
- * cluster, which is not the case with ETCDCTL_ENDPOINT or ETCDCTL_PEERS, because v3 ignores them.
+ * Whether a v2 command line can be rerun with v3. It must be valid in v3 and target the same
+ * cluster. v3 ignores ETCDCTL_ENDPOINT and ETCDCTL_PEERS, so the fallback is off if either is set.
  */
 export function canFallBackToV3(args: readonly string[], environment: Io['environment']): boolean {
   const v2OnlyVariables = [environment['ETCDCTL_ENDPOINT'], environment['ETCDCTL_PEERS']];

@@ -99,7 +99,7 @@ const handlers: Readonly<Record<CommandName, (context: Context) => Promise<void>
 
 /** The exit code of a command that a signal interrupted. */
 export const interruptedCode = 130;
-/** Commands that run until a signal arrives, so that a signal does not count as an interruption. */
+/** Commands that normally end with a signal. For these, a signal is not reported as an interruption. */
 const signalTerminatedCommands = new Set<string>(['lock', 'elect']);
 
 /** Runs one command line and returns the exit code. Never rejects. */

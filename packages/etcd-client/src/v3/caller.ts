@@ -1,4 +1,4 @@
-// Calls etcd's v3 API through its JSON gateway, which also works through proxies. `EtcdSender`
+// Calls etcd's v3 API through its JSON gateway, which also works through proxies. `FailoverSender`
 // handles failover and unknown outcomes. If the auth token has expired, `Etcd3Caller` logs in
 // again.
 import { failures, readJson, readJsonResult, rpcs, writeJson } from '@corral/etcd3';
@@ -224,7 +224,7 @@ function authorizationHeader(token: string | undefined): Readonly<Record<string,
   return token === undefined ? {} : { Authorization: token };
 }
 
-/** Whether the server rejected the auth token. It has then not executed the request, so a retry is safe. */
+/** Whether the server rejected the auth token. In that case the request was not executed, so a retry is safe. */
 function isTokenRejected({ status, body }: EndpointResponse): boolean {
   if (status !== 400 && status !== 401) return false;
   const message = parseJson(body)?.['message'];
@@ -263,8 +263,8 @@ function decodeStreamLine<T extends object>(
 }
 
 /**
- * Converts an error response to an error. For a write, most 4xx statuses mean that it was rejected
- * before it reached the Raft log. Its outcome is unknown if the server failed (5xx) or gave up
+ * Converts an error response to an error. Most 4xx statuses mean that a write was rejected before
+ * it reached the Raft log. The outcome of a write is unknown if the server failed (5xx) or gave up
  * waiting (408, or 499 since etcd 3.6). See HTTPStatusFromCode in grpc-gateway.
  */
 function toCallError({ status, body, endpoint }: EndpointResponse, isRead: boolean): Error {

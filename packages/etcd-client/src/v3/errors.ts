@@ -30,7 +30,10 @@ export const staleTokenMessages: readonly string[] = [
   failures.oldAuthRevision.message,
 ];
 
-/** Creates the error for a write that the server reported as failed, with `message`, but may still apply. */
+/**
+ * Creates the error for a write that the server reported as failed but may still apply. `message`
+ * is the server's error message.
+ */
 export function unknownOutcomeError(
   endpoint: string,
   status: number,

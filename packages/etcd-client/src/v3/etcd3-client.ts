@@ -31,8 +31,8 @@ export type ListOptions = ReadOptions & {
 };
 
 /**
- * A result, together with the endpoint that responded and the store revision. For a write, that is
- * the revision that it created.
+ * A result, together with the endpoint that responded and the store revision. For a write,
+ * `revision` is the store revision after the write.
  */
 export type WithMetadata<Result> = Result & {
   readonly revision: number;

@@ -1,6 +1,6 @@
 // A transport that translates requests for the JSON gateway into gRPC calls. Clients with a
-// certificate need it: with auth enabled, etcd takes the user from the certificate's common name
-// only over gRPC, and its gateway rejects such certificates.
+// certificate need it when auth is enabled. etcd takes the user from the certificate's common name
+// only over gRPC, and the gateway rejects certificates that have a common name.
 import type { ClientHttp2Session, ClientHttp2Stream, IncomingHttpHeaders } from 'node:http2';
 import { Readable } from 'node:stream';
 import { connect as connectTls } from 'node:tls';
@@ -232,9 +232,12 @@ function toGrpcMetadata({ headers = {} }: HttpRequest): Record<string, string> {
 type GatewayResponse = Extract<OpenResult, { ok: true }>['response'];
 
 /**
- * Converts a gRPC response into the HTTP response that the gateway would send. For a unary call,
- * `statusCode` is final only after the body has been read. For a streaming call, it is final
- * immediately. Rejects if the stream closes before any response.
+ * Converts a gRPC response into the HTTP response that the gateway would send. Rejects if the
+ * stream closes before any response.
+ *
+ * `statusCode` can change while the body is read, if the trailers report a failure before any
+ * message. Unary calls therefore check it after reading the body. Streaming calls check it
+ * immediately, and find a later failure in the body.
  */
 function toGatewayResponse(stream: ClientHttp2Stream, rpc: AnyRpc): Promise<GatewayResponse> {
   return new Promise((resolve, reject) => {

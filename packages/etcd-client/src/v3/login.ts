@@ -1,5 +1,5 @@
-// Obtains the auth token that all calls of a client share. If one call times out or aborts while it
-// waits, the login continues for the others.
+// Caches the auth token that all calls of a client share, and logs in when there is none. If one
+// call times out or aborts while it waits, the login continues for the others.
 import { PollTimeoutError, poll } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import { ClientError } from '../errors.js';
@@ -37,7 +37,10 @@ export class Login {
     }
   }
 
-  /** Makes the next call log in again, unless `rejectedToken` has already been replaced. */
+  /**
+   * Discards the token, so that the next call logs in again. Does nothing if `rejectedToken` has
+   * already been replaced.
+   */
   invalidate(rejectedToken = this.#result?.token): void {
     if (this.#result === undefined || this.#result.token !== rejectedToken) return;
     this.#result = undefined;

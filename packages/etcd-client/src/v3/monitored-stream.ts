@@ -3,10 +3,13 @@ import type { RpcName } from '@corral/etcd3';
 import { ClientError } from '../errors.js';
 import type { Etcd3Caller, RequestOf, ResponseOf } from './caller.js';
 
-/** After this long without a message, the member is probed. It has the same time again to respond to the probe. */
+/** How long a stream may be silent before the member is probed. This is also the timeout of the probe. */
 const silenceMs = 2_000;
 
-/** Like `Etcd3Caller.stream`, but also throws E_NO_ENDPOINT if the member stops responding. */
+/**
+ * Opens a stream on one endpoint and yields its messages. Probes the member when the stream is
+ * silent, and throws E_NO_ENDPOINT if the member does not respond.
+ */
 export async function* monitoredStream<Name extends RpcName>(
   caller: Etcd3Caller,
   endpoint: string,

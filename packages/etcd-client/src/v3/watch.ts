@@ -1,5 +1,6 @@
-// v3 watches that fail over to another member without missing events. A watch tracks its position
-// as a store revision, which is the same on all members. A silent member is probed for liveness.
+// v3 watches that fail over to another member without missing events. A watch resumes after the
+// last revision that it has seen, which works because all members use the same revisions. A silent
+// member is probed for liveness.
 import { failures } from '@corral/etcd3';
 import type { WatchResponse } from '@corral/etcd3';
 import { backoff } from '@corral/kit';

@@ -14,7 +14,7 @@ import {
 
 export type Page = {
   readonly id: number;
-  /** The number of file pages that it occupies, including overflow pages. */
+  /** The number of file pages that this page occupies, including its overflow pages. */
   readonly count: number;
   readonly render: () => Buffer;
 };
@@ -82,7 +82,7 @@ function* layOutTree(
   while (children.length > 1) {
     const parents: Child[] = [];
     for (const [group, size] of groupIntoPages(children, ({ key }) => key.length, 2)) {
-      // Branch pages are filled with at least two children, because otherwise the levels would
+      // Each branch page except the last gets at least two children. Otherwise the levels might
       // never converge to a single root.
       const id = nextPageId;
       const count = Math.ceil(size / pageSize);

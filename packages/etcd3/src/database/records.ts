@@ -10,9 +10,10 @@ import type { Pair } from './layout.js';
 import { DatabaseError } from './layout.js';
 
 /**
- * A key's state at one revision. For a deletion, `kv` has only the key and the mod revision. An
- * empty key is the marker that `snapshot restore --bump-revision` writes to advance the revision,
- * and has only a mod revision.
+ * A key's state at one revision. There are two special cases:
+ * - For a deletion, `kv` has only the key and the mod revision.
+ * - For the marker that `snapshot restore --bump-revision` writes, `kv` has an empty key and only a
+ *   mod revision.
  */
 export type StoredRevision = {
   /** The zero-based position of the change within its revision. */
@@ -32,8 +33,9 @@ export type StoredLease = MessageOf<typeof leaseRecord>;
 export type Progress = {
   /** Revisions below this one have been compacted. 0 if there has been no compaction. */
   readonly compactRevision: number;
-  /** The index of the last log entry that the data reflects. `appliedTerm` is its term. */
+  /** The index of the last log entry that the data reflects. */
   readonly appliedIndex: number;
+  /** The term of the entry at `appliedIndex`. */
   readonly appliedTerm: number;
 };
 

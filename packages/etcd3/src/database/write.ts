@@ -16,15 +16,18 @@ import {
 } from './records.js';
 
 export type DatabaseContent = {
-  /** Yields the revisions in ascending order. It is called twice and must yield the same both times. */
+  /**
+   * Yields the revisions in ascending order. It is called more than once, and must yield the same
+   * revisions each time.
+   */
   readonly revisions: () => Iterable<StoredRevision>;
   readonly leases: readonly StoredLease[];
   readonly progress: Progress;
   /** Users and roles. Default: none. */
   readonly auth?: AuthData | undefined;
   /**
-   * The cluster's members, for a database in a data directory. Snapshots do not need them, because
-   * a restore writes its own. Default: none.
+   * The cluster's members. Only a database in a data directory needs them, because restoring a
+   * snapshot writes a new member list. Default: none.
    */
   readonly members?: readonly StoredMember[] | undefined;
 };

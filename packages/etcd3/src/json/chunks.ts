@@ -23,7 +23,10 @@ export function writeJsonInParts<T extends object>(
   return isShort(type, message) ? undefined : jsonChunks(type, message);
 }
 
-/** Like `writeJsonInParts`, but for `writeJsonResult`. */
+/**
+ * Yields the output of `writeJsonResult` in chunks. Returns undefined if the message is small
+ * enough to write at once.
+ */
 export function writeJsonResultInParts<T extends object>(
   type: MessageType<T>,
   message: Sparse<T>,

@@ -2,8 +2,8 @@
 // Go's parser. Numbers are returned as text, because IDs need all 64 bits.
 
 /**
- * The JSON is invalid or does not match the message type. Like etcd, a server responds with `code`
- * and `message`.
+ * The JSON is invalid or does not match the message type. The server sends this error's `code` and
+ * `message` to the client, as etcd does.
  */
 export class JsonError extends Error {
   override readonly name = 'JsonError';
@@ -56,8 +56,8 @@ export class JsonCursor {
   }
 
   /**
-   * Reads the object at the cursor, calling `onMember` for each property. The callback must consume
-   * the property's value.
+   * Reads the object at the cursor, calling `onProperty` for each property. The callback must
+   * consume the property's value.
    */
   readObject(onMember: (name: string, nameOffset: number) => void): void {
     this.#enter();

@@ -294,8 +294,8 @@ class MismatchError extends Error {
   }
 
   /**
-   * Formats the error for `text`, which begins at offset `start`. The non-breaking space after
-   * "proto:" matches etcd's build.
+   * Formats the error message. `text` is the JSON value, which begins at offset `start` of the
+   * input. The space after "proto:" is a non-breaking one, as in etcd.
    */
   format(text: string, start: number): string {
     const lines = text.slice(0, this.#offset - start).split('\n');

@@ -11,8 +11,8 @@ export class JsonValueScanner {
   /**
    * Scans the next chunk. Returns the offset just after the end of the current value, or undefined
    * if the value continues. Pass the text after that offset to the next call.
-   * If the text does not start an object or array, returns the chunk's length, so that the parser
-   * reports the error.
+   * If the value is not an object or array, returns the chunk's length, so that the parser reports
+   * the error.
    */
   find(text: string): number | undefined {
     for (let offset = 0; offset < text.length; offset++) {

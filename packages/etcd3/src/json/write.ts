@@ -137,8 +137,8 @@ export function formatValue(field: Field, value: unknown, style: Style): string 
 }
 
 /**
- * Formats an int64. The maximum value rounds up to 2^63 as a JavaScript number, which Go would
- * reject, so it is clamped.
+ * Formats an int64. As a JavaScript number, the largest int64 rounds up to 2^63. Go would reject
+ * that value, so it is clamped.
  */
 function formatInteger(value: number): string {
   return value < 2 ** 63 ? String(value) : '9223372036854775807';

@@ -16,8 +16,8 @@ export type Codec = {
 };
 
 /**
- * Maximum nesting depth of messages. It is enough for etcd's limit of 128 operations, even if each
- * is a nested transaction, which takes two levels.
+ * The maximum nesting depth of messages. etcd allows 128 operations per transaction, and a nested
+ * transaction takes two levels, so this limit is never too low.
  */
 const depthMax = 1_000;
 /** One writer is shared by all messages, which is safe because encoding is synchronous. */
@@ -204,7 +204,10 @@ export function wireValue({ name, field }: Slot, message: Fields): unknown {
   return field.target === (message['target'] ?? 0) ? (value ?? field.zero) : undefined;
 }
 
-/** Writes the slots from `start` to `end` in reverse order, because the writer works backward. */
+/**
+ * Writes the fields from index `start` up to `end`. They are written in reverse order, because the
+ * writer works backward.
+ */
 export function writeFields(
   { slots }: Layout,
   message: Fields,

@@ -1,5 +1,5 @@
-// The builders for message field tables. A field has a number and a kind. It also has a `protoName`
-// if its name in etcd's .proto file is not simply the snake case form.
+// The builders for message field tables. Each field has a number and a kind. A field also has a
+// `protoName` if etcd's .proto file does not use the snake case form of its name.
 
 /**
  * - `int`, `uint`: 64-bit integers as numbers, for revisions, sizes and terms

@@ -26,8 +26,8 @@ export class MessageType<T extends object> implements MessageTable {
   #codec: Codec | undefined;
 
   /**
-   * `blank` creates a message with all zero values. It is optional, but for frequent messages an
-   * object literal is ten times faster than the default.
+   * The optional `blank` creates a message with all zero values. Pass it for frequently used
+   * messages, because an object literal is ten times faster than the default.
    */
   constructor(
     name: string,

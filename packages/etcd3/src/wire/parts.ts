@@ -75,7 +75,7 @@ export function* encodeInParts(
   return { length, next };
 }
 
-/** Counts the elements of all lists, and stops early once there are more than `shortElementsMax`. */
+/** Counts the elements of all lists, and stops early once there are more than `smallElementsMax`. */
 function countElements(layout: Layout, message: Fields): number {
   let count = 0;
   for (const { name, field, inner } of getListSlots(layout)) {

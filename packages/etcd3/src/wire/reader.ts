@@ -1,6 +1,9 @@
 // Reads protobuf values sequentially. The error messages are those of etcd's decoder.
 
-/** The bytes are not a valid message. Like etcd, a server responds with `code` and `message`. */
+/**
+ * The bytes are not a valid message. The server sends this error's `code` and `message` to the
+ * client, as etcd does.
+ */
 export class WireError extends Error {
   override readonly name = 'WireError';
   /** The gRPC code Internal. */

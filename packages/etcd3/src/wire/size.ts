@@ -5,7 +5,7 @@ import { lengthOfId, lengthOfInt } from './writer.js';
 
 const listSlotsCache = new WeakMap<Layout, readonly Slot[]>();
 
-/** Returns the slots that are repeated or contain a repeated field at any depth. */
+/** Returns the fields that are repeated or contain a repeated field at any depth. */
 export function getListSlots(layout: Layout): readonly Slot[] {
   const cached = listSlotsCache.get(layout);
   if (cached !== undefined) return cached;
@@ -23,7 +23,7 @@ export function hasLists(layout: Layout): boolean {
   return getListSlots(layout).length > 0;
 }
 
-/** The size of the slots from `start` to `end`. */
+/** The encoded size of the fields from index `start` up to `end`. */
 export function sizeOfFields(
   { slots }: Layout,
   message: Fields,

@@ -24,16 +24,16 @@ export type DesiredState = {
   readonly device?: Device | undefined;
   /**
    * Routes, addresses, neighbors and forwarding entries, such as
-   * `route 10.1.2.0/24 via 10.0.0.2 dev eth0`. The first word is the kernel table, and the second
-   * is the entry's unique key. Inserting `replace` or `del` between them turns an entry into a
-   * command.
+   * `route 10.1.2.0/24 via 10.0.0.2 dev eth0`. The first word names the kernel table, and the
+   * second is the entry's unique key. An entry becomes a command when `replace` or `del` is
+   * inserted after the first word.
    */
   readonly entries: readonly string[];
 };
 
 /**
- * Returns the shell command that removes what flanneld leaves in the kernel. It keeps the device,
- * and thereby the MAC address that other nodes know.
+ * Returns the shell command that removes the routes and neighbors that flanneld leaves in the
+ * kernel. The command keeps the device, because other nodes know its MAC address.
  */
 export function cleanupCommand(device: Device | undefined): string {
   const routes = `ip route flush proto ${routeProtocol}`;

@@ -18,8 +18,9 @@ export function planChanges(desired: DesiredState, current: KernelState): Comman
 }
 
 /**
- * Returns the commands that create, update or delete devices. `removedDevices` names those that are
- * deleted or recreated, because the kernel drops all their entries.
+ * Returns the commands that create, update or delete devices. `removedDevices` names the devices
+ * that are deleted or recreated. The caller needs it, because the kernel drops all entries of such
+ * a device.
  */
 export function planDevices(
   desired: Device | undefined,

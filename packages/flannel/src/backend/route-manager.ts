@@ -44,8 +44,8 @@ export class RouteManager {
     for (const lease of added) {
       const { subnet, holder } = lease;
       this.#otherLeases.delete(leaseName(subnet));
-      // Skip unreadable leases, and leases with this node's address, such as a reservation that it
-      // does not use.
+      // Skip unreadable leases. Also skip leases with this node's own address, such as an unused
+      // reservation.
       if (holder === undefined || holder.publicIp === external.publicIp) continue;
       if (holder.backend?.type === backend.info?.type) {
         this.#otherLeases.set(leaseName(subnet), lease);

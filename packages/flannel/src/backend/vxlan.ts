@@ -83,9 +83,9 @@ function readVtepMac({ backend }: LeaseHolder): string | undefined {
 const generatedMacPrefix = '0e:f1:';
 
 /**
- * Chooses the device's MAC address. If another flanneld implementation created the device, keeps
- * its MAC, because flannel 0.6 on other nodes keeps sending to the old one for up to a minute.
- * Otherwise derives the MAC from the public IP, which makes it unique and stable across restarts.
+ * Chooses the device's MAC address. Normally it is derived from the public IP, which makes it
+ * unique and stable across restarts. But if another flanneld implementation created the device, its
+ * MAC is kept, because flannel 0.6 on other nodes would keep sending to it for up to a minute.
  */
 function chooseMac(publicIp: string, existingMac: string | undefined): string {
   // Do not keep a generated MAC. It encodes the node's previous address, which another node may

@@ -56,8 +56,8 @@ type Rules = { readonly parentChain: string; readonly rules: readonly string[] }
 
 /**
  * Returns the input for `iptables-restore --noflush` that installs the required rules, or no lines
- * if they are already in place. `saved` is the output of iptables-save. If `settings` is undefined,
- * the input removes all of flanneld's rules.
+ * if they are already in place. If `settings` is undefined, the input removes all of flanneld's
+ * rules.
  */
 export function planFilter(settings: FilterSettings | undefined, saved: string): readonly string[] {
   return Object.entries(buildRules(settings)).flatMap(([table, { parentChain, rules }]) => {

@@ -37,8 +37,8 @@ export type FlanneldOptions = {
   /** Called with the reason why flanneld cannot start yet. */
   readonly onWait?: (reason: string) => void;
   /**
-   * After this long without a usable configuration, `onConfigTimeout` is called so that dependent services
-   * can start without a subnet. If undefined, they keep waiting.
+   * How long to wait for a usable configuration before calling `onConfigTimeout`, which lets
+   * dependent services start without a subnet. If undefined, there is no timeout.
    */
   readonly configTimeoutSeconds?: number | undefined;
   readonly onConfigTimeout?: () => void;

@@ -145,7 +145,7 @@ export function readSettings(args: readonly string[], environment: Environment):
   const explicitValue = (name: string): string | undefined =>
     values.get(name) ?? (environment[toVariableName(name)] || undefined);
   const text = (name: FlagName): string => explicitValue(name) ?? String(flags[name][0]);
-  // The timeout has two names. A flag with either name overrides a variable with either name.
+  // The timeout flag has two names. Either flag takes precedence over either environment variable.
   const timeoutNames = ['config-timeout', 'config-patience'] as const;
   const timeoutName =
     timeoutNames.find((name) => values.has(name)) ?? timeoutNames.find((name) => text(name) !== '');

@@ -28,8 +28,8 @@ export type AgentOptions = {
   readonly logger: Logger;
   readonly ttlMs: number;
   /**
-   * The etcd members that the `Fence` probes to decide whether units may keep running while the
-   * store is unreachable. If undefined, fencing is off.
+   * The etcd members to probe while the store is unreachable. `Fence` uses the results to decide
+   * whether units may keep running. If undefined, fencing is off.
    */
   readonly storeMembers: FenceOptions['members'] | undefined;
   readonly fenceStorage: FenceStorage;
@@ -176,8 +176,8 @@ export class Agent {
   }
 
   /**
-   * Returns the units that should be on this machine. A unit that is still being unloaded keeps out
-   * the units that conflict with it.
+   * Returns the units that should be on this machine. Omits any unit that conflicts with one that
+   * is still being unloaded.
    */
   #desiredUnits(cluster: Assignments): ReadonlyMap<string, Job> {
     const leaving = [...this.#loaded.byName.values()].flatMap(({ job, isLeaving }) =>

@@ -1,6 +1,7 @@
 // Fencing: stops this machine's units shortly before its TTL expires, because other machines may
-// start them after that. Each successful heartbeat restarts the countdown. So does proof that the
-// store has long been down for everyone, since no units can be rescheduled then.
+// start them after that. Each successful heartbeat restarts the countdown. It also restarts if
+// probes show that the store has been down for everyone for a long time, because no units can be
+// rescheduled then.
 import { PeriodicTask } from '@corral/kit';
 import type { Clock, Logger, Timer } from '@corral/kit';
 import { isLongOutage, updateOutage } from '../model/outage.js';
@@ -34,9 +35,11 @@ export type FenceOptions = {
  */
 const checksPerTtl = 24;
 /**
- * Two fractions of the TTL. After `lateBeatFraction` without a heartbeat, the fence starts probing
- * the store. Units are stopped `stopMarginFraction` before the TTL expires, to give them time to
- * exit.
+ * Two fractions of the TTL:
+ * - `lateHeartbeatFraction`: after this long without a heartbeat, the fence starts probing the
+ *   store.
+ * - `stopMarginFraction`: units are stopped this long before the TTL expires, so that they have
+ *   time to exit.
  */
 const [lateBeatFraction, stopMarginFraction] = [1 / 5, 1 / 12];
 

@@ -1,5 +1,5 @@
 // Sends a machine's heartbeats, which renew its key in the registry. Engines do not reschedule the
-// machine's units while that key exists, so tracking its TTL tells whether they might be running
+// machine's units while that key exists. So once the key may have expired, the units may be running
 // elsewhere.
 import { PeriodicTask } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
@@ -23,8 +23,9 @@ export type HeartbeatsOptions = {
 };
 
 /**
- * How many heartbeats are sent per TTL, and how often per TTL the task checks whether one is due.
- * The original fleet sends only two, so a store outage of half a TTL can cost a machine its units.
+ * Heartbeats are sent `heartbeatsPerTtl` times per TTL, and the task checks whether one is due
+ * `checksPerTtl` times. The original fleet sends only two per TTL, so a store outage of half a TTL
+ * can cost a machine its units.
  */
 const [beatsPerTtl, checksPerTtl] = [6, 12];
 
@@ -49,7 +50,7 @@ export class Heartbeats {
   }
 
   /**
-   * When the machine's key was registered, if it has existed continuously since. Undefined if it
+   * The time since which the machine's key has existed without interruption. Undefined if the key
    * may have expired.
    */
   get aliveSinceMs(): number | undefined {

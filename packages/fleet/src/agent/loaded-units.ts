@@ -146,7 +146,7 @@ export class LoadedUnits {
       this.#update(name, { fulfilled: generation, problem: undefined, completed });
       if (completed !== undefined) this.#options.requestReconcile();
     } catch (error) {
-      // Retry the start later, unless the unit file is invalid. That would fail in the same way
+      // Retry the start later, unless the unit file is invalid. An invalid file would keep failing
       // until its text changes.
       const isUnloadable = await this.#isUnloadable(name);
       if (!this.#byName.has(name)) return;

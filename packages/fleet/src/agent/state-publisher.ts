@@ -21,7 +21,7 @@ const concurrentWritesMax = 8;
 const batchDelayMs = 50;
 /**
  * How long a stopped unit is still reported as launched. To restart a unit, fleetctl 1.0 stops it
- * and then polls every 250 ms until it sees "launched", so it must get a chance to see that.
+ * and then polls every 250 ms until it sees "launched". This delay lets one of those polls succeed.
  */
 const launchedGraceMs = 500;
 

@@ -5,10 +5,7 @@ import type { EtcdClient, EtcdClientOptions, Exchange, MemberInfo } from '@corra
 import { systemErrorCode } from '@corral/kit';
 import type { ProbeResult } from '../model/outage.js';
 
-/**
- * A member and the URL at which this machine has verified it. `url` is undefined until the member
- * has responded.
- */
+/** A member, and the URL at which it has responded with its own ID. `url` is undefined until it has done so. */
 type MemberAddress = { readonly id: string; readonly url: string | undefined };
 
 export class StoreMembers {
@@ -44,8 +41,8 @@ export class StoreMembers {
 
   /**
    * Finds a client URL at which the member responds with its own ID. Many members advertise
-   * localhost, which from here is a different member or nothing. A refused connection there must
-   * not be taken to mean that the member is down.
+   * localhost, which on this machine reaches a different member or nothing at all. A refused
+   * connection to such a URL does not mean that the member is down.
    */
   async #resolveAddress({ id, clientUrls }: MemberInfo): Promise<MemberAddress> {
     const previousUrl = this.#members.find((member) => member.id === id)?.url;

@@ -50,8 +50,8 @@ export class ApiRequests {
 
   /**
    * Sends a request and buffers the response. Rejects with FleetError E_FLEET_API if there is no
-   * response. It cannot be aborted, because it is short and may be needed to clean up after an
-   * interrupt.
+   * response. The request cannot be aborted, because it is short and may be needed for cleanup
+   * after an interrupt.
    */
   async exchange(method: string, path: string, body?: unknown): Promise<BufferedResponse> {
     const response = await this.open(method, path, { body });

@@ -10,8 +10,9 @@ export class Candidate {
   /** The units that the engine has placed on this machine. */
   readonly placed: Occupants;
   /**
-   * The global units that run here. One is left out if it conflicts with a unit that is already
-   * placed. Once admitted, it keeps conflicting units away.
+   * The global units that run on this machine. A global unit is skipped if it conflicts with a unit
+   * that is already placed here. Once it runs here, no conflicting unit can be placed on this
+   * machine.
    */
   globals: Occupants;
   readonly #relations: Relations;

@@ -1,5 +1,5 @@
-// Decides which units the leading engine must place or remove. It is a pure function of the cluster
-// state, the time and the `EngineMemory`.
+// Decides which units the leading engine must place or remove. The result depends only on the
+// cluster state, the time and the machines that the engine has seen before.
 import type { Assignments } from '../model/snapshot.js';
 import { explainUnplaced } from './explain.js';
 import { findHoldReason } from './memory.js';

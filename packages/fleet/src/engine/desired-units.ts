@@ -6,9 +6,9 @@ import { Relations } from './relations.js';
 import { Candidate } from './candidate.js';
 
 /**
- * Returns the units that are placed on the machine, followed by the global units that fit, each in
- * name order. If two units conflict, the earlier one wins. Units in `leaving` are still running, so
- * they also keep out units that conflict with them.
+ * Returns the units that are placed on the machine, followed by the global units that fit. Each
+ * list is in name order, and if two units conflict, the earlier one wins. The units in `unloading`
+ * are still running, so units that conflict with them are omitted too.
  */
 export function desiredUnitsOn(
   cluster: Cluster,

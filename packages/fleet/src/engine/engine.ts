@@ -99,8 +99,8 @@ export class Engine {
     const decision = decide(cluster, options);
     this.#logDecision(decision);
     const isDone = await this.#runTasks(decision.tasks);
-    // If units are being held on missing machines, keep scheduling. The hold can expire without any
-    // change to the cluster state.
+    // Keep scheduling while units are left on missing machines. The wait for those machines can end
+    // without any change to the cluster state.
     this.#settledCluster = isDone && decision.holdReason === undefined ? cluster : undefined;
   }
 

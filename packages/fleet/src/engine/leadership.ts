@@ -58,8 +58,8 @@ export class Leadership {
   }
 
   async #acquire(previousIndex: number | undefined): Promise<boolean> {
-    // Compute the expiry before sending the request. The store starts the TTL later, so this
-    // engine's view of the lease ends first.
+    // Compute the expiry before sending the request. The store starts the TTL later, so this engine
+    // considers the lease expired before the store does.
     const untilMs = this.#clock.now() + this.#ttlMs;
     const isNewest = (await this.#keys.agreeOnVersion(engineVersion)) <= engineVersion;
     const lease = { machineId: this.#machineId, version: engineVersion, ttlMs: this.#ttlMs };

@@ -1,6 +1,6 @@
-// What an engine remembers between rounds, so that it does not mistake live machines for lost ones.
-// A missing machine is suspect in two cases: a store outage may have expired its key, or more than
-// half of the cluster is missing at once.
+// Tracks when an engine last saw each machine, so that it does not mistake live machines for lost
+// ones. A missing machine may still be alive in two cases: a store outage has expired its key, or
+// more than half of the cluster is missing at once.
 import type { Assignments } from '../model/snapshot.js';
 
 export type EngineMemory = {
@@ -32,8 +32,8 @@ export function updateMemory(
   }
   for (const id of machines.keys()) lastSeenMs.set(id, nowMs);
   if (isMinority(machines.size, lastSeenMs.size)) return { ...memory, lastSeenMs };
-  // Forget machines that have been gone for more than one TTL. Machines that fail together vanish
-  // within that time, so a later loss is counted separately.
+  // Forget machines that have been gone for at least one TTL. Machines that fail together all
+  // disappear within one TTL, so a later loss counts as a separate failure.
   const recent = [...lastSeenMs].filter(([, seenAtMs]) => nowMs - seenAtMs < agentTtlMs);
   return { ...memory, lastSeenMs: new Map(recent) };
 }

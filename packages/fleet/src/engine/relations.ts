@@ -56,15 +56,15 @@ export class Relations {
     return this.#contradictions.get(name);
   }
 
-  /** Returns the patterns that match `name`, out of the `Conflicts=` patterns of all units. */
+  /** Returns the `Conflicts=` patterns that match `name`, regardless of which unit declares them. */
   conflictPatterns(name: string): readonly string[] {
     return this.#conflictPatterns.get(name) ?? [];
   }
 
   /**
-   * Returns the units that evict `name` from their machine through `Replaces=`. A unit is left out
-   * if it is in a replacement cycle with `name` or needs it as a peer, because the two would keep
-   * moving forever.
+   * Returns the units that evict `name` from their machine through `Replaces=`. Omits a unit that
+   * is in a replacement cycle with `name`, or that needs `name` as a peer. Otherwise the two would
+   * keep moving forever.
    */
   replacers(name: string): readonly string[] {
     return this.#replacers.get(name) ?? [];

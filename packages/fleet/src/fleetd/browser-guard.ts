@@ -44,8 +44,8 @@ const formatRemedy = (name: string): string =>
   `use its IP address, or add the name ${name} for that address to its /etc/hosts`;
 
 function isLocalName(name: string, sources: () => NameSources): boolean {
-  // Names without a dot and .corral names, which nodes use, cannot be registered in public DNS, so
-  // an attacker cannot point them at this machine.
+  // An attacker cannot point a dotless name at this machine, because it cannot be registered in
+  // public DNS. The same goes for the .corral names that nodes use.
   if (!name.includes('.') || name.endsWith('.corral')) return true;
   const { hostname, addresses, hosts, resolver } = sources();
   const localHostname = hostname.toLowerCase();

@@ -36,10 +36,13 @@ export type FleetdConfig = {
   /** The port on which other machines can fetch unit reports from this one. 0 disables it. */
   readonly reportsPort: number;
   readonly isEngineDisabled: boolean;
+  /** Whether to watch the registry for changes, instead of only polling it. */
   readonly isWatching: boolean;
   readonly machineIdFile: string;
   readonly fenceFile: string;
+  /** Whether to stop units when this machine cannot reach the store and other machines may start them. */
   readonly isFencing: boolean;
+  /** Whether to move the units of lost machines even while fewer than half of the machines are up. */
   readonly movesInMinority: boolean;
   /** Messages about ignored settings, to be logged. */
   readonly notices: readonly string[];

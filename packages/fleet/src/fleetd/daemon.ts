@@ -47,8 +47,8 @@ export type FleetdOptions = {
 };
 
 /**
- * How often to reread the registry even if the watch reports no change, in case it hangs on a
- * broken connection.
+ * How often to reread the registry even if the watch reports no change. The watch may be hanging on
+ * a broken connection.
  */
 const rereadMs = 30_000;
 /** How often to poll the registry when watches are disabled. The original fleet uses the same interval. */

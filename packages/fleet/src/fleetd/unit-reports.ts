@@ -49,8 +49,8 @@ export class MachineReports implements UnitReports {
   }
 
   /**
-   * Fetches a report from another machine's fleetd. Returns undefined if it is unreachable or
-   * serves no reports, like the original fleetd.
+   * Fetches a report from another machine's fleetd. Returns undefined if that fleetd is unreachable
+   * or serves no reports. The original fleetd serves none.
    */
   async #fetchRemote(
     { unit, machineId }: UnitLocation,

@@ -39,7 +39,7 @@ export type Job = {
   /** The ID of the machine that has started the unit. */
   readonly launchedOn: string | undefined;
   readonly startRequest: StartRequest | undefined;
-  /** The run that the unit's last start belongs to. It records whether a batch unit has already completed. */
+  /** The current run of the unit. It records whether a batch unit has already completed. */
   readonly run?: Run;
 };
 
@@ -93,8 +93,8 @@ export type Snapshot = Assignments & {
 
 /**
  * Returns a unit's current state, as opposed to its target state. `launched` only means that a
- * start was requested, and `UnitState` tells whether it is running. A global unit has no overall
- * state, and is reported as inactive.
+ * start was requested. Use `UnitState` to tell whether the unit is running. A global unit has no
+ * overall state, and is reported as inactive.
  */
 export function currentState(snapshot: Snapshot, { name, target, launchedOn }: Job): TargetState {
   const isReported = snapshot.states.get(name)?.has(target ?? '') === true;

@@ -22,8 +22,9 @@ export type ClusterViewOptions = {
 /** Changes within this time are picked up by a single read. */
 const batchDelayMs = 50;
 /**
- * After a read, pause for this many times its duration, up to one second. Each read fetches all
- * units, so without the pause a stream of small changes would keep every machine busy reading.
+ * The pause after a read, as a multiple of the read's duration. It is limited to one second. Each
+ * read fetches all units, so without the pause a stream of small changes would keep every machine
+ * busy reading.
  */
 const readPauseFactor = 9;
 

@@ -75,9 +75,9 @@ export class RegistryKeys {
   }
 
   /**
-   * Detects once whether the store supports TTL refreshes, by sending a refresh together with the
-   * value. etcd 2.3 and later reject that. Older stores treat it as a normal write, whereas a
-   * refresh without a value would empty the key.
+   * Detects whether the store supports TTL refreshes, and caches the result. It sends a refresh
+   * together with the value, which etcd 2.3 and later reject. An older store treats it as a normal
+   * write. The value must be included, or an older store would empty the key.
    */
   async #canRefresh(parts: KeyParts, value: string, ttlMs: number): Promise<boolean> {
     if (this.#supportsRefresh !== undefined) return this.#supportsRefresh;

@@ -1,5 +1,5 @@
 // The registry operations available to users: reading a snapshot of the cluster, and changing units
-// and machine metadata. Engines and agents write through placements.ts and presence.ts.
+// and machine metadata. Engines write through `Placements` instead, and agents through `Presence`.
 import type { EtcdClient } from '@corral/etcd-client';
 import type { Logger } from '@corral/kit';
 import { FleetError } from '../model/errors.js';
@@ -105,9 +105,10 @@ export class Registry {
 
   /**
    * Requests a start or restart of a unit, even if it is already launched. `start` has no effect on
-   * a running unit. Returns the request's generation, which the unit's state reports once it is
-   * fulfilled, or undefined if the unit does not exist. Rejects with FleetError E_UNIT_REFUSED for
-   * a template.
+   * a running unit.
+   * Returns the request's generation, or undefined if the unit does not exist. The unit's state
+   * reports that generation once the request is fulfilled. Rejects with FleetError E_UNIT_REFUSED
+   * for a template.
    */
   async startUnit(name: string, command: StartRequest['command']): Promise<number | undefined> {
     throwIfProblem(templateProblem(name, 'launched'));

@@ -7,7 +7,7 @@ export interface Metadata extends Iterable<readonly [name: string, value: string
   get(name: string): string | undefined;
 }
 
-/** A message that is generated while it is being sent. If `next` throws, the call ends. */
+/** A message whose bytes are generated while it is being sent. If `next` throws, the call ends. */
 export type LongMessage = {
   /** The total size in bytes. */
   readonly length: number;
@@ -28,10 +28,14 @@ export interface Call {
   readonly deadline: number | undefined;
   readonly socket: Socket;
   /**
-   * Called once if the call ends before the method has finished it: the client canceled, the
-   * deadline passed, the connection closed, a message could not be read or sent, or a stream
-   * callback threw. Anything that the call sends afterwards is dropped. It can also be called while
-   * a `LongMessage` that the method returned is still being sent.
+   * Called once if the call ends before the method has finished it. Anything that the call sends
+   * afterwards is dropped. The possible causes are:
+   * - The client canceled, the deadline passed or the connection closed.
+   * - A message could not be read or sent.
+   * - A stream callback threw.
+   *
+   * It can also be called after the method has returned a `LazyMessage`, while that message is
+   * still being sent.
    */
   onCancel: (() => void) | undefined;
 }

@@ -24,8 +24,8 @@ export type GrpcOptions = {
    */
   readonly messageBytesMax?: number;
   /**
-   * The limit on concurrent calls per connection. It is announced to clients, which queue further
-   * calls. Default: 16,384. 4,294,967,295 means no limit.
+   * The limit on concurrent calls per connection (default 16,384). It is announced to clients,
+   * which queue further calls. 2^32 - 1 means no limit.
    */
   readonly streamsMax?: number;
   /** The client is pinged after this much silence. Default: 2 hours. */

@@ -29,9 +29,12 @@ export class GrpcCall extends Stream implements StreamCall {
   #request: Buffer | undefined = undefined;
   #reader: MessageReader | undefined = undefined;
   #hasSentHeaders = false;
-  /** Set to undefined once `ended` has been called, so that it is called only once. */
+  /**
+   * Receives the call's events. Cleared after its `ended` method is called, so that the end is
+   * reported only once.
+   */
   #observer: CallObserver | undefined;
-  /** Whether the call sends a `LongMessage`, which is generated while it is being sent. */
+  /** Whether the call sends a `LazyMessage`, which is generated while it is being sent. */
   #hasLongMessage = false;
 
   constructor(
@@ -116,7 +119,7 @@ export class GrpcCall extends Stream implements StreamCall {
   }
 
   /**
-   * Called when generating a `LongMessage` fails. The client already has the headers and part of
+   * Called when generating a `LazyMessage` fails. The client already has the headers and part of
    * the message, so the error is sent as trailers.
    */
   handleGenerateError(error: unknown): void {
@@ -219,7 +222,7 @@ export class GrpcCall extends Stream implements StreamCall {
   /** Drops the queued data and the status that follows it. */
   #discardOutput(): void {
     // Skip `onCancel` if the method has already finished, unless it is still generating a
-    // `LongMessage`.
+    // `LazyMessage`.
     if (this.isFinished && !this.#hasLongMessage) this.onCancel = undefined;
     this.isFinished = false;
     this.clearQueue();

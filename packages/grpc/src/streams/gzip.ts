@@ -8,8 +8,8 @@ import { GrpcError, grpcStatus } from '../api/status.js';
  * exceed `bytesMax` bytes.
  */
 export function gunzip(message: Buffer, bytesMax: number): Buffer {
-  // The last four bytes hold the uncompressed length, so an oversized message is rejected without
-  // decompressing it.
+  // The last four bytes declare the uncompressed length. If that exceeds the limit, reject the
+  // message without decompressing it.
   const length = message.length < 4 ? 0 : message.readUInt32LE(message.length - 4);
   if (length > bytesMax) throw tooLargeError(length, bytesMax);
   try {

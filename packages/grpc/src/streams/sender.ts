@@ -27,9 +27,9 @@ const defaultTableBytes = 4_096;
 const noBytes = Buffer.alloc(0);
 
 /**
- * A large write buffer that is kept for reuse once the socket has consumed it. Allocating a new one
- * for every write of a long response would trigger repeated garbage collections, each of which
- * scans the whole in-memory store.
+ * A large write buffer that is kept for reuse once the socket has consumed it. Allocating a buffer
+ * for every write of a long response would trigger repeated garbage collections. Those are slow in
+ * a server that holds the whole store in memory.
  */
 let spareBuffer = noBytes;
 
@@ -39,9 +39,9 @@ let spareBuffer = noBytes;
  */
 const scheduledSenders: Sender[] = [];
 /**
- * Senders that still have data after a flush. One of them continues in each event-loop iteration,
- * so that input is handled in between. Otherwise a local client, which reads so fast that its
- * socket is never full, would starve all others.
+ * Senders that still have data after a flush. Only one of them is flushed per event-loop iteration,
+ * so that input is handled in between. Otherwise a local client could starve all others, because it
+ * reads so fast that its socket is never full.
  */
 const backloggedSenders: Sender[] = [];
 
@@ -66,8 +66,9 @@ export class Sender {
   /** Whether the next header block must start by setting the HPACK table size to 0. */
   #needsTableSizeUpdate = false;
   #hasDisabledTable = false;
-  /** Streams with data that is ready to send, in round-robin order. */
+  /** Streams that are ready to send and have at most one frame of data queued, in round-robin order. */
   readonly #shortQueue = new Set<Stream>();
+  /** Streams that are ready to send and have more than one frame of data queued, in round-robin order. */
   readonly #longQueue = new Set<Stream>();
   /** Streams that were told to wait, and must be notified when they can send again. */
   readonly #paused = new Set<Stream>();
@@ -128,7 +129,7 @@ export class Sender {
     return this.#checkBackpressure(stream);
   }
 
-  /** Like `sendMessage`, but for raw bytes without a gRPC prefix. */
+  /** Sends raw bytes without a gRPC prefix. Returns false on backpressure, and the bytes stay queued. */
   sendData(stream: Stream, data: Uint8Array): boolean {
     stream.enqueue(data);
     this.resume(stream);

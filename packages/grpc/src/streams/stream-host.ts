@@ -14,6 +14,6 @@ export interface StreamHost {
   reset(stream: Stream, code: number): void;
   /** Records how much memory the stream holds. */
   setHeldBytes(stream: Stream, bytes: number): void;
-  /** Extends the stream's receive window by the amount that the client has sent. */
+  /** Returns flow-control credit to the client for the data received on the stream, once a WINDOW_UPDATE is due. */
   replenishWindow(stream: Stream): void;
 }

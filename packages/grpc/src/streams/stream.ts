@@ -1,7 +1,7 @@
 // An HTTP/2 stream: its send queue, its flow-control windows, and the events that subclasses handle.
 import type { LongMessage } from '../api/methods.js';
 
-/** The part of a `LongMessage` that has not been generated yet. */
+/** The part of a `LazyMessage` that has not been generated yet. */
 type PendingMessage = {
   readonly next: () => Uint8Array;
   remainingBytes: number;
@@ -20,7 +20,7 @@ export abstract class Stream {
    * peer lowers its initial window size.
    */
   window: number;
-  /** The bytes waiting to be sent, including the ungenerated part of a long message. */
+  /** The bytes waiting to be sent, including the part of a lazy message that has not been generated yet. */
   queuedBytes = 0;
   /** The bytes received since the last WINDOW_UPDATE. */
   unackedBytes = 0;
@@ -62,7 +62,7 @@ export abstract class Stream {
   /** Called when the frame that ends the stream has been added to a write. */
   abstract handleEndSent(): void;
 
-  /** Called when generating a long message fails. */
+  /** Called when generating a lazy message fails. */
   abstract handleGenerateError(error: unknown): void;
 
   /** The part of `queuedBytes` that is in memory. */

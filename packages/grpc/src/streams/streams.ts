@@ -34,8 +34,9 @@ export class Streams implements StreamHost {
   readonly socket: Socket;
   /** The limit on concurrent streams that is announced to clients. */
   readonly countMax: number;
-  /** The highest stream ID that the client has opened, and the highest that it may open. */
+  /** The highest stream ID that the client has opened. */
   lastId = 0;
+  /** The highest stream ID that the client may open. */
   lastIdMax = windowMax;
   readonly #guard: FloodGuard;
   readonly #onEnd: () => void;
@@ -52,7 +53,7 @@ export class Streams implements StreamHost {
   #unackedBytes = 0;
   #heldBytes = 0;
 
-  /** `onEnd` is called whenever a stream ends. */
+  /** `onStreamEnd` is called whenever a stream ends. */
   constructor(
     socket: Socket,
     sender: Sender,

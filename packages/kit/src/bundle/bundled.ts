@@ -104,8 +104,9 @@ function readCodeCache(file: URL, source: Buffer): Buffer | undefined {
 }
 
 /**
- * Hashes a few bytes of every disk block. Sampling is enough because a crash loses whole blocks,
- * and a full checksum would load zlib and Node's stream modules.
+ * Hashes the Node fingerprint and a sample of `source` and `code` that covers every disk block.
+ * Sampling is enough because a crash loses whole blocks. A full checksum would load zlib and Node's
+ * stream modules.
  */
 function sampledChecksum(source: Buffer, code: Buffer): number {
   const factor = 0x01000193;

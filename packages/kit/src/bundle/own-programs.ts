@@ -39,7 +39,7 @@ export type BuiltinProgram = {
   readonly isCompiled?: boolean;
   /** The component image that includes the program. The name is a target of docker/Dockerfile. */
   readonly image?: string;
-  /** A second image that contains only this program, if `image` also contains others. */
+  /** The name of a second image that contains only this program. Set if `image` contains several programs. */
   readonly aloneIn?: string;
   /** How `corral dev` deploys the program. Absent if `corral dev` cannot deploy it to a cluster. */
   readonly dev?: {

@@ -33,7 +33,10 @@ export async function readLimited(path: string, bytesMax: number): Promise<Buffe
   return collectLimited(createReadStream(path, { end: bytesMax }), bytesMax);
 }
 
-/** The synchronous version of `readLimited`. If `file` is a file descriptor, it is left open. */
+/**
+ * Reads a file synchronously, consuming at most `bytesMax` + 1 bytes. Throws `TooLargeError` or a
+ * system error. If `file` is a file descriptor, it is left open.
+ */
 export function readLimitedSync(file: string | number, bytesMax: number): Buffer {
   if (typeof file === 'string') rejectLargeFile(file, bytesMax);
   const descriptor = typeof file === 'number' ? file : openSync(file, 'r');

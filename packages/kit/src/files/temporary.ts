@@ -35,8 +35,8 @@ function isOwnedByCurrentUser(path: string): boolean {
 }
 
 /**
- * Removes a temporary directory. A killed tool may have left file systems mounted in it. These are
- * unmounted first, so that their files are never deleted.
+ * Removes a temporary directory. A killed tool may have left file systems mounted in it, so these
+ * are unmounted first. If one stays mounted, nothing is removed, to protect its files.
  */
 export async function removeTempDir(dir: string): Promise<void> {
   for (const mount of listMountsUnder(dir)) {

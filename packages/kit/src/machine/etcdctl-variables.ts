@@ -1,7 +1,7 @@
-// Marks the environment variables that Corral sets for etcdctl. etcdctl normally rejects an option
-// that is given both as a flag and as a variable. That should not happen when Corral set the
-// variable, because the user may not know about it. So Corral also sets a marker, `CORRAL_<name>`,
-// to the same value.
+// Marks the environment variables that Corral sets for etcdctl. For each one, Corral also sets
+// `CORRAL_<name>` to the same value. etcdctl normally rejects an option that is given both as a
+// flag and as a variable. It makes an exception for marked variables, because the user may not know
+// that they are set.
 
 type Variables = Readonly<Record<string, string>>;
 

@@ -10,7 +10,7 @@ const argLengthMax = 100_000;
 
 /**
  * Returns this program's arguments as raw text. If one contains U+FFFD, the original bytes are read
- * from /proc. Throws if that is needed but not possible.
+ * from /proc. Throws if they cannot be recovered.
  */
 export function readRawArgs(
   args = process.argv.slice(2),

@@ -4,8 +4,8 @@
 // use this protocol too, so the line formats must not change.
 //
 // Any program can listen on the socket while the server is down. A caller that holds a secret
-// therefore sends a challenge first, and reveals the secret only after the server has proven that
-// it knows it.
+// therefore sends a challenge first. The caller reveals the secret only if the response proves that
+// the server already knows it.
 import { createHmac, randomBytes } from 'node:crypto';
 import { closeSync, constants, openSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
@@ -34,7 +34,7 @@ export type Call = {
 type ErrorPayload = {
   readonly code: string;
   readonly message: string;
-  /** Not validated, because they may come from another version of Corral. */
+  /** Suggested fixes. They are not validated, because they may come from another version of Corral. */
   readonly remedies: readonly Remedy[];
   readonly details: Readonly<Record<string, unknown>>;
 };
@@ -225,8 +225,8 @@ export class UnprovenError extends CodedError<'E_UNPROVEN'> {
 }
 
 /**
- * The server must prove within `withinMs` that it knows the secret. `secret` is not called until
- * the server responds.
+ * Requires the server to prove knowledge of the secret within `withinMs`. The `secret` function is
+ * not called until the server responds.
  */
 type ProofOptions = { readonly secret: () => string; readonly withinMs: number };
 

@@ -18,14 +18,14 @@ export class ConnectionTracker {
    */
   readonly #sockets = new Set<Socket>();
   /**
-   * The eviction queue: sockets that are waiting for a complete request, oldest first. The value is
-   * the socket's `bytesRead` when it started waiting.
+   * The sockets that are waiting for a complete request, oldest first. Each maps to its `bytesRead`
+   * at the time it started waiting.
    */
   readonly #waiting = new Map<Socket, number>();
   /** The response to each socket's latest complete request. */
   readonly #latestResponses = new WeakMap<Socket, ServerResponse>();
   readonly #countsByAddress = new Map<string, number>();
-  /** Maps the TLS socket that a request refers to onto its underlying TCP socket. */
+  /** Maps each TLS socket to its underlying TCP socket. */
   readonly #tcpSockets = new WeakMap<Socket, Socket>();
   readonly #socketsByEndpoints = new Map<string, Socket>();
   #isDraining = false;

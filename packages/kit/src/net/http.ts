@@ -63,7 +63,10 @@ async function loadHttpContext(options: HttpOptions): Promise<HttpContext> {
   return { ...options, httpRequest: httpModule.request, httpsRequest: httpsModule.request, lookup };
 }
 
-/** Cached because each context is built from more than a hundred trusted certificates. */
+/**
+ * Caches the TLS context for each `trusted` function. A context is costly to build, because it
+ * holds more than a hundred certificates.
+ */
 const secureContexts = new WeakMap<() => readonly string[], SecureContext>();
 
 const redirectsMax = 10;

@@ -29,6 +29,7 @@ export class Listener {
   #binding: Promise<void> | undefined;
   /** Whether any client has connected. */
   isUsed = false;
+  /** `shut` is a pause that `reopen` ends, and `closed` is permanent. */
   #state: 'open' | 'shut' | 'closed' = 'shut';
 
   private constructor(addresses: readonly ListenAddress[]) {

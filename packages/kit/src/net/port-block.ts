@@ -1,5 +1,6 @@
-// Gives each process its own block of ports on 127.0.0.1. Other processes then leave these ports
-// alone, even while they are not bound. A process claims a block by listening on its last port.
+// Gives each process its own block of ports on 127.0.0.1. A process reserves a block by listening
+// on the block's last port. Other processes then avoid the whole block, even the ports that are not
+// bound.
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { systemErrorCode } from '../errors/errors.js';
@@ -9,7 +10,7 @@ const [blockCount, portsPerBlock] = [100, 100] as const;
 export const blockPortsMax = portsPerBlock - 1;
 
 /**
- * Claims a block at or above `firstPort` and returns its first port. If no block is free, shares
+ * Reserves a block at or above `firstPort` and returns its first port. If no block is free, shares
  * another process's block.
  */
 export async function claimPortBlock(firstPort: number, seed: number): Promise<number> {

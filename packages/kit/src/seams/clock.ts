@@ -42,8 +42,8 @@ export function everyUsingTimer(
 const awakeStepMs = 10;
 
 /**
- * Like `setTimer`, but does not count time during which the process is paused or blocked. The
- * process can therefore handle input that arrived in the meantime before the timer fires.
+ * Sets a timer that does not count the time during which the process is paused or blocked. After a
+ * pause, the process can therefore handle the input that has arrived before the timer fires.
  */
 export function setAwakeTimer(
   clock: Pick<Clock, 'setTimer'>,

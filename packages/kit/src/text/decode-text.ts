@@ -35,8 +35,8 @@ function decodeUtf8(bytes: Buffer): string {
 }
 
 /**
- * Decodes the bytes as UTF-16 if a byte-order mark or the first line clearly shows that they are.
- * Otherwise returns undefined.
+ * Decodes the bytes as UTF-16 if a byte-order mark or the first line clearly indicates that
+ * encoding. Otherwise returns undefined.
  */
 function decodeUtf16(bytes: Buffer): string | undefined {
   const bom = bytes.toString('latin1', 0, 2);

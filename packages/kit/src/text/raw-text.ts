@@ -6,9 +6,9 @@ import { isUtf8 } from 'node:buffer';
 const rawBytesPattern = /([\udc80-\udcff]+)/u;
 const rawBase = 0xdc00;
 
-// Decodes UTF-8, and stores each invalid byte as a lone surrogate. This and `encodeRawText` write
-// into a single buffer for speed. Binary data switches between valid and invalid bytes so often
-// that allocating a string or Buffer for each stretch would take seconds per MiB.
+// Decodes UTF-8, and stores each invalid byte as a lone surrogate. The output goes into a single
+// buffer for speed, as in `encodeRawText`. Binary data alternates between valid and invalid bytes
+// so often that an allocation for each run would take seconds per MiB.
 export function decodeRawText(bytes: Uint8Array): string {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   if (isUtf8(buffer)) return buffer.toString();

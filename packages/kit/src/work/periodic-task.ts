@@ -15,8 +15,8 @@ export type PeriodicTaskOptions = {
    */
   readonly gatherMs: number;
   /**
-   * The cooldown factor. After a round that took T, `wake` cannot start the next one for `rest`
-   * times T (at most 1 second). Defaults to 0.
+   * The cooldown after a round, as a multiple of that round's duration. The cooldown lasts at most
+   * 1 second, and `wake` cannot start a round during it. Defaults to 0.
    */
   readonly rest?: number;
   readonly round: () => Promise<void>;
@@ -26,8 +26,8 @@ export type PeriodicTaskOptions = {
 };
 
 /**
- * The longest cooldown. A slow round has mostly waited for the store instead of working, so it
- * needs no longer pause.
+ * The longest cooldown. A slow round has spent most of its time waiting for the store, so a longer
+ * cooldown is unnecessary.
  */
 const cooldownMaxMs = 1_000;
 

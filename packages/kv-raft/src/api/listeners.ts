@@ -38,7 +38,7 @@ const connectionsCheckIntervalMs = 5_000;
 const halfOpenOption = { httpAllowHalfOpen: true };
 
 export type ConnectionLimits = {
-  /** Maximum number of connections, across all addresses. */
+  /** The maximum number of connections, summed over all listen addresses. */
   readonly most: number;
   /** Maximum number of connections from one client address; 0 means no limit. */
   readonly mostPerAddress: number;

@@ -34,8 +34,8 @@ export type Role = { readonly role: string; readonly kv: Patterns };
 const fullAccess: Patterns = { read: ['/*'], write: ['/*'] };
 export const rootRole: Role = { role: rootName, kv: fullAccess };
 /**
- * The guest role that is created when auth is first enabled. It has full access, so nothing changes
- * until it is restricted.
+ * The guest role that is created when auth is first enabled. It has full access, so anonymous
+ * clients can use all keys until the role is restricted.
  */
 export const initialGuestRole: Role = { role: guestName, kv: fullAccess };
 

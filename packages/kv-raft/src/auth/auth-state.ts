@@ -65,7 +65,7 @@ export class AuthState {
     return this.#listNames(usersPath).sort(compareBytes);
   }
 
-  /** Returns sorted names, including root. */
+  /** Returns the sorted role names, including the built-in root role. */
   roleNames(): readonly string[] {
     return [...this.#listNames(rolesPath), rootName].sort(compareBytes);
   }

@@ -1,5 +1,5 @@
-// A bounded job queue for one worker, which is fair between requesters. It serves addresses
-// round-robin, and users round-robin within each address. When it is full, it drops a job of the
+// A bounded job queue for one worker, which is fair between requesters. Client addresses take
+// turns, and so do the users within each address. When the queue is full, it drops a job of the
 // requester with the most queued jobs.
 
 /**

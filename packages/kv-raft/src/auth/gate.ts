@@ -20,13 +20,14 @@ export type Sender = {
   readonly commonName?: string | undefined;
 };
 
-/** Guards operations that require root. */
+/** Authorizes the operations that require the root role. */
 export type RootGate = Pick<Gate, 'enabled' | 'isRoot'>;
 
 /**
- * Combines the v2 and v3 root checks: the sender must pass each one whose API has auth enabled.
- * This guards v2 membership changes and other root-only HTTP routes. It does not apply to v3 calls
- * or /v2/auth, which each check only their own API.
+ * Combines the root checks of the v2 and v3 APIs. A client must pass the check of every API that
+ * has auth enabled.
+ * The result guards v2 membership changes and other root-only HTTP routes. v3 calls and /v2/auth do
+ * not use it, and check only their own API.
  */
 export function combineRootGates(v2: RootGate, v3: RootGate | undefined): RootGate {
   if (v3 === undefined) return v2;
@@ -42,8 +43,8 @@ export function combineRootGates(v2: RootGate, v3: RootGate | undefined): RootGa
 }
 
 /**
- * How many times a password is verified if it keeps changing during verification. After that, the
- * user is rejected.
+ * A password is verified again if its stored hash changes during verification. After this many
+ * attempts, the user is rejected.
  */
 const attemptsMax = 3;
 
@@ -62,8 +63,9 @@ export class Gate {
   }
 
   /**
-   * Decides whether the sender may access a key. Without an Authorization header, the client
-   * certificate names the user, as in etcd 3.4. If it names no known user, the sender is a guest.
+   * Decides whether a client may access a key. Without an Authorization header, the client
+   * certificate names the user, as in etcd 3.4. If the certificate names no known user, the client
+   * is a guest.
    */
   async mayAccess(
     authorization: string | undefined,
@@ -81,7 +83,7 @@ export class Gate {
     return toDecision(roles.some((role) => this.#permits(role, access)));
   }
 
-  /** Decides whether the sender may change members, users and roles. */
+  /** Decides whether a client has the root role, which is needed to change members, users and roles. */
   async isRoot(authorization: string | undefined, sender: Sender = {}): Promise<Decision> {
     if (!this.enabled) return 'allowed';
     const certificateUser =

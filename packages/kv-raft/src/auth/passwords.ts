@@ -12,7 +12,7 @@ export type Verdict = 'right' | 'wrong' | 'busy';
 
 /** The size of the cache of verified passwords. The oldest entry is evicted first. */
 const verifiedMax = 4096;
-/** Maximum number of different passwords that one address may have waiting for verification for one user. */
+/** How many different passwords may wait for verification for one pair of client address and user. */
 const pendingPerRequesterMax = 8;
 /** Maximum number of passwords waiting for verification in total, which is about five seconds of work. */
 const queuedMax = 48;
@@ -22,8 +22,8 @@ export class Passwords {
   readonly #revision: () => number;
   readonly #cost: number;
   /**
-   * A hash that no password matches. It is used for nonexistent users, so that their logins take as
-   * long as every other.
+   * A hash that no password matches. Passwords of nonexistent users are checked against it, so that
+   * timing does not reveal whether a user exists.
    */
   readonly #dummyHash: string;
   /**
@@ -52,9 +52,9 @@ export class Passwords {
   }
 
   /**
-   * Checks a password against `storedHash`, which is undefined for a nonexistent user. Both cases
-   * take equally long. Checks are queued fairly by client `address`, so that a flood from one
-   * address cannot lock out others.
+   * Checks a password against `storedHash`. For a nonexistent user, `storedHash` is undefined and
+   * the check takes just as long. Checks are queued fairly by client `address`, so that a flood
+   * from one address cannot lock out others.
    */
   async verify(
     credentials: Credentials,

@@ -1,5 +1,5 @@
-// Implements the `etcd2 backup` subcommand, which `etcdctl backup` runs by looking up the `etcd2`
-// program. It lives in this package because only this package knows the on-disk format.
+// Implements the `etcd2 backup` subcommand. `etcdctl backup` finds the `etcd2` program and runs
+// this subcommand, because only this package knows the on-disk format.
 import {
   errorMessage,
   goFlagsMessage,

@@ -90,9 +90,10 @@ async function backUpEtcd(options: BackupOptions): Promise<BackupResult> {
 type LogPosition = { readonly index: number; readonly term: number };
 
 /**
- * Backs up a cluster by copying the member with the most up-to-date log, compared as in a Raft
- * election. If `from` includes a majority of the members, the backup contains every acknowledged
- * write. On failure, rejects with DiskError and leaves no member in `to`.
+ * Backs up a cluster by copying the member with the most up-to-date log. Logs are compared as in a
+ * Raft election: by last term, then by last index. If `from` includes a majority of the members,
+ * the backup contains every acknowledged write.
+ * On failure, rejects with DiskError and leaves no member in `to`.
  */
 export async function backUpNewest({
   from,

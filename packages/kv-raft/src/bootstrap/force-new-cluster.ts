@@ -15,8 +15,9 @@ export const defaultPeerUrls = ['http://localhost:2380', 'http://localhost:7001'
 
 /**
  * Removes all other members by appending membership changes to the log, and returns the resulting
- * state. If this member is not a voter, as after a backup, it is added with `peerUrls` (etcd uses
- * the localhost URLs). Rejects on a disk failure.
+ * state. Rejects on a disk failure.
+ * In a backup, this member is not a voter yet. It is then added with `peerUrls`, whereas etcd
+ * always uses the localhost URLs.
  */
 export async function forceNewCluster(
   recovered: RecoveredState,

@@ -56,8 +56,8 @@ export async function resolveBootstrap(
 
 /**
  * Returns the configuration with its final initial cluster, which may come from DNS SRV records.
- * The cluster may list this member under other peer URLs than it advertises. If both resolve to the
- * same addresses, the listed URLs become the advertised ones.
+ * The peer URLs that the cluster lists for this member may differ from those that it advertises. If
+ * both sets resolve to the same addresses, the member advertises the listed URLs instead.
  */
 async function resolveInitialCluster(options: StartOptions): Promise<ServerConfig> {
   const config = { ...options.config, initialCluster: await lookUpInitialCluster(options) };
@@ -82,6 +82,7 @@ async function resolveInitialCluster(options: StartOptions): Promise<ServerConfi
   return haveSameAddresses ? { ...config, initialAdvertisePeerUrls: listedUrls } : config;
 }
 
+/** The discovery-related steps of startup, other than resolving the bootstrap plan. */
 export const DiscoveryState = {
   /** Finds the peers for a process that is configured as a proxy. */
   async findProxyPeers(options: StartOptions): Promise<readonly string[]> {

@@ -33,8 +33,8 @@ const flagAliases = new Map([
 ]);
 
 /**
- * Only this many unknown settings get a "Did you mean" hint. Finding a similar name is slow, and a
- * file with more unknown settings is not an etcd config anyway.
+ * The maximum number of "Did you mean" hints. Finding a similar name is slow, and a file with more
+ * unknown settings than this is not an etcd config anyway.
  */
 const hintsMax = 100;
 

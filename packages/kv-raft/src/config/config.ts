@@ -1,6 +1,6 @@
 // Turns the command line and environment into an immutable configuration, or into an error message
-// and exit code. There are three steps: collect (flags override environment variables, which
-// override defaults), convert and check. Error messages match etcd 2.3.8.
+// and exit code. Flags override environment variables, which override defaults. The values are then
+// converted and validated. Error messages match etcd 2.3.8.
 import { parseGoBoolean } from '@corral/kit';
 import { readProxySettings } from '@corral/proxy/flags';
 import {

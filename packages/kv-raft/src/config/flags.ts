@@ -689,7 +689,7 @@ const etcd2ClientUrls = `${defaultClientUrl},http://localhost:4001`;
 
 /**
  * Overrides for flags whose default or help text differs between etcd 2.3 and 3.6. They apply even
- * with `--defaults=3.6`, because leaving CORS off is safer.
+ * with `--defaults=3.6`. In particular, CORS stays off by default, which is safer.
  */
 const etcd2Overrides: Readonly<Record<string, Partial<UngroupedFlag>>> = {
   'listen-peer-urls': { fallback: etcd2PeerUrls },
@@ -798,7 +798,7 @@ export const etcd2: Program = {
 const etcd2FlagNames = new Set([...etcd2Flags.map(({ name }) => name), 'config-file']);
 
 /**
- * `etcd2` with the v3 API enabled, which adds the flags of etcd 3.6. Those that Corral does not
+ * `etcd2` with the v3 API enabled, which adds the flags of etcd 3.6. The flags that Corral does not
  * support are left out, so they are rejected as unknown, as in etcd 2.3.
  */
 export const etcd2WithV3: Program = {

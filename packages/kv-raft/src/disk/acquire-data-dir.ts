@@ -1,5 +1,5 @@
-// Gives one process at a time exclusive use of a data directory. It takes two locks: a claim (see
-// claim.ts), which works across containers, and the PID-based lock that older Corral versions
+// Gives one process at a time exclusive use of a data directory. It takes two locks: a
+// `DirectoryLock`, which works across containers, and the PID-based lock that older Corral versions
 // check.
 import { mkdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
@@ -37,8 +37,9 @@ export async function acquireDataDir(options: DataDirOptions, onLost?: OnLost): 
 }
 
 /**
- * Tries to free disk space for the lock files, which are tiny but need an inode each. Removes the
- * marker of a dead lock holder and the reserve file. Returns false if there was no reserve file.
+ * Tries to free disk space for the lock files, which are tiny but need an inode each. It deletes
+ * the reserve file, and the liveness marker of a dead lock holder. Returns false if there was no
+ * reserve file.
  */
 async function freeSpaceForLocks(options: DataDirOptions): Promise<boolean> {
   const { dataDir, walDir = dataDir, fs = realDiskFs } = options;

@@ -1,9 +1,9 @@
-// A claim is a directory lock that works even between processes that cannot see each other, such as
-// two containers that share a volume. It is a symlink to the holder's liveness marker, a file that
-// shows whether the holder is still running.
+// A directory lock that works even between processes that cannot see each other, such as two
+// containers that share a volume. The lock is a symlink to the holder's liveness marker, a file
+// that shows whether the holder is still running.
 //
-// To remove a dead holder's claim, a process must first take a second claim, named after that
-// holder. So however many processes compete, exactly one becomes the next holder.
+// To remove a dead holder's lock, a process must first take a second lock, named after that holder.
+// So however many processes compete, only one becomes the next holder.
 import { readFileSync, readlinkSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { systemErrorCode } from '@corral/kit';
@@ -34,16 +34,16 @@ export type ClaimOptions = {
 /** An exclusive lock on a directory, held by this process. */
 export type Claim = {
   /**
-   * Throws if another process has taken over the lock. That is only possible, and only checked, if
-   * this process proves its liveness with heartbeats.
+   * Throws if another process has taken over the lock. This can only happen if this process proves
+   * its liveness with heartbeats, so nothing is checked otherwise.
    */
   confirm(): void;
   release(): void;
 };
 
 /**
- * Claims `options.dir` until `release` is called or the process exits. Rejects with
- * E_DATA_DIR_LOCKED if another process holds it.
+ * Locks `options.dir` until `release` is called or the process exits. Rejects with
+ * E_DATA_DIR_LOCKED if another process holds the lock.
  */
 export async function claimDirectory(prefix: string, options: ClaimOptions): Promise<Claim> {
   const marker = await createLivenessMarker(prefix, options);
@@ -58,9 +58,9 @@ export async function claimDirectory(prefix: string, options: ClaimOptions): Pro
 }
 
 /**
- * Returns a `Claim` that detects when another process takes it over. That can happen if this
- * process pauses and misses its heartbeats. The local clock cannot reveal such a pause, because it
- * also stops while the machine is suspended. So `confirm` rereads the claim on every call.
+ * Returns a lock that detects when another process takes it over. That can happen if this process
+ * pauses and misses its heartbeats. The local clock cannot reveal such a pause, because it also
+ * stops while the machine is suspended. So `assertHeld` rereads the lock file on every call.
  */
 function monitorClaim(claimPath: string, marker: LivenessMarker, options: ClaimOptions): Claim {
   const { dir, clock, onLost } = options;
@@ -90,7 +90,7 @@ function isHeldBy(claimPath: string, markerName: string): boolean {
   try {
     return readHolder(claimPath) === markerName;
   } catch {
-    // A read error does not mean that another process holds the claim.
+    // A read error does not mean that another process holds the lock.
     return true;
   }
 }
@@ -124,7 +124,7 @@ async function acquire(
     const takeoverPath = join(options.dir, `${holder}.next`);
     await acquire(takeoverPath, markerName, options);
     try {
-      // Another process may have taken over the claim first.
+      // Another process may have taken over the lock first.
       if (readHolder(claimPath) !== holder) continue;
       rmSync(join(options.dir, holder), { force: true });
       rmSync(claimPath, { force: true });
@@ -135,8 +135,8 @@ async function acquire(
 }
 
 /**
- * Creates the claim, or returns false if it already exists. The claim is a symlink because a
- * symlink is created atomically with its content and needs no data blocks.
+ * Creates the lock file, or returns false if it already exists. It is a symlink, because a symlink
+ * is created atomically with its content and needs no data blocks.
  */
 function tryCreateClaim(claimPath: string, markerName: string): boolean {
   try {
@@ -156,7 +156,7 @@ function tryCreateClaim(claimPath: string, markerName: string): boolean {
   }
 }
 
-/** Returns the name of the holder's liveness marker, or undefined if there is no claim. */
+/** Returns the name of the holder's liveness marker, or undefined if the lock file does not exist. */
 function readHolder(claimPath: string): string | undefined {
   try {
     return basename(readlinkSync(claimPath));
@@ -164,6 +164,6 @@ function readHolder(claimPath: string): string | undefined {
     if (systemErrorCode(error) === 'ENOENT') return undefined;
     if (systemErrorCode(error) !== 'EINVAL') throw error;
   }
-  // The claim is a regular file, which a crash may have left empty.
+  // The lock is a regular file, which a crash may have left empty.
   return basename(readFileSync(claimPath, 'utf8')) || `${basename(claimPath)}.unknown`;
 }

@@ -62,7 +62,8 @@ const retentionLimits = { entriesMax: catchUpEntries, bytesMax: catchUpBytesMax 
 
 /**
  * The name of an empty file that tells the user which Corral version can read this log. An older
- * version shows the name, because it logs unrecognized files before it rejects the directory.
+ * version logs the names of unrecognized files before it rejects the directory, so the user sees
+ * this one.
  */
 const versionMarkerName = `needs-corral-${firstVersionWithV3}`;
 
@@ -97,7 +98,7 @@ export function inspectDataDir(dataDir: string): {
   return { content, unknownFiles };
 }
 
-/** Creates the directory (mode 0700) and locks it. Throws DiskError. */
+/** Creates the directory (mode 0700) and takes its PID-based lock. Throws DiskError. */
 export function lockDataDir(options: DataDirOptions): { release(): void } {
   const { dataDir, logger, pid } = options;
   try {
@@ -197,8 +198,9 @@ async function writeVersionMarker(fs: DiskFs, dataDir: string): Promise<void> {
 }
 
 /**
- * Rejects with E_WAL_FOREIGN if the separate WAL directory (--wal-dir) already contains a log. The
- * exception is an unused log left by an interrupted creation of this same member, which is removed.
+ * Rejects with E_WAL_FOREIGN if the separate WAL directory (--wal-dir) already contains a log.
+ * There is one exception: an earlier attempt to create this same member may have left an unused
+ * log. That log is removed.
  */
 async function rejectForeignLog(fs: DiskFs, walDir: string, member: NewMember): Promise<void> {
   const segments = (await fs.list(walDir)).filter((name) => parseSegmentName(name) !== undefined);

@@ -1,5 +1,5 @@
 // A PID-based lock on a data directory. It only works between processes that can see each other.
-// claim.ts covers the other cases, but older Corral versions check only this lock.
+// `DirectoryLock` covers the other cases, but older Corral versions check only this lock.
 //
 // The lock file holds the holder's PID, its start time and the machine's boot ID, and is created
 // atomically with link(2). Taking over a dead holder's lock requires a second link, so that two

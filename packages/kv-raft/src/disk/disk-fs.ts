@@ -14,8 +14,9 @@ export interface DiskFile {
 }
 
 /**
- * `create` creates a new file (mode 0600) and fails if it exists. `durable` opens an existing file
- * so that each write is on disk when it resolves, as if followed by a sync.
+ * - `create` creates a new file (mode 0600), and fails if it exists.
+ * - `existing` opens an existing file.
+ * - `durable` opens an existing file, and syncs each write before it resolves.
  */
 export type OpenMode = 'create' | 'existing' | 'durable';
 
@@ -125,8 +126,8 @@ export const realDiskFs: DiskFs = {
 };
 
 /**
- * Wraps `bytes` as a FileContent. `end` speeds up the search for trailing zeros: all bytes after it
- * must be zero.
+ * Wraps `bytes` as a FileContent. If all bytes from some offset on are known to be zero, pass that
+ * offset as `end` to speed up the search for trailing zeros.
  */
 export function toFileContent(bytes: Buffer, end = bytes.length): FileContent {
   return { bytes, used: lengthWithoutTrailingZeros(bytes.subarray(0, end)) };

@@ -24,14 +24,14 @@ type CachedBlock = {
   readonly block: Buffer;
 };
 /**
- * Caches the blocks received from peers or read from disk, keyed by their first entry. They cost no
- * extra memory, because the entries' data are views into them.
+ * Caches the blocks received from peers or read from disk, keyed by their first entry. Caching them
+ * costs no extra memory, because each entry's data is already a view into its block.
  */
 const receivedBlocks = new WeakMap<Entry, CachedBlock>();
 /**
  * Caches locally encoded blocks, so that the WAL and all peers share one encoding. These blocks
- * duplicate their entries' data, so the cache is bounded: when it fills up, it replaces
- * `previousEncodedBlocks` and starts empty.
+ * duplicate the entries' data, so the cache is limited in size. When it is full, it becomes
+ * `previousEncodedBlocks`, and a new empty cache is started.
  */
 let encodedBlocks = new WeakMap<Entry, CachedBlock>();
 let previousEncodedBlocks = encodedBlocks;

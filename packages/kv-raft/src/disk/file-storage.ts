@@ -160,8 +160,9 @@ export class FileStorage implements Storage {
   }
 
   /**
-   * Removes obsolete snapshots, and the WAL segments covered by the second-newest committed
-   * snapshot, which is the fallback. Snapshots that were received but never installed do not count.
+   * Removes obsolete snapshots and WAL segments. The second-newest committed snapshot is the
+   * fallback for recovery, so only the segments that it covers are removed. Snapshots that were
+   * received but never installed do not count as committed.
    */
   async #purge(): Promise<void> {
     const { fs, snapDir, maxSnapshots, maxWals, wal, logger } = this.#options;

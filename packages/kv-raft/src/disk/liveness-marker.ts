@@ -151,8 +151,8 @@ async function listen(dir: string, name: string): Promise<{ close(): void } | un
     return undefined;
   }
   chmodSync(address.path, 0o600);
-  // Ignore accept errors. A process that probes this socket only needs to connect, and the kernel
-  // has already let it.
+  // Ignore accept errors. A process that probes this socket only needs its connection to succeed,
+  // which the kernel handles without an accept.
   server.on('error', () => undefined).unref();
   return {
     close() {

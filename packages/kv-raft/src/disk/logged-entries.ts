@@ -44,14 +44,14 @@ export class LoggedEntries {
       this.#runs.pop();
     }
     this.#runs.push({ firstIndex, count, block });
-    // A block that overwrites conflicting entries may end before `baseIndex`. A snapshot covers
-    // those entries, so `lastIndex` never drops below it.
+    // `lastIndex` never drops below `baseIndex`. A block that overwrites conflicting entries may
+    // end before `baseIndex`, but a snapshot covers the entries up to there.
     this.#lastIndex = Math.max(this.#baseIndex, firstIndex + count - 1);
   }
 
   /**
-   * Returns all entries after `index`. They are preceded by as many earlier entries as `entriesMax`
-   * and `bytesMax` allow.
+   * Returns all entries after `index`. The result also starts with some of the entries up to
+   * `index`, as many as `entriesMax` and `bytesMax` allow.
    */
   after(index: number, { entriesMax, bytesMax } = { entriesMax: 0, bytesMax: 0 }): Entry[] {
     const firstWanted = Math.max(index - entriesMax, this.#baseIndex) + 1;
@@ -74,8 +74,9 @@ export class LoggedEntries {
 }
 
 /**
- * Returns a function that copies a block out of its segment's buffer if `blocks` use less than half
- * of that buffer. Otherwise a few small blocks would keep an entire segment in memory.
+ * Returns a function that copies a block if necessary. Each block is a view into its segment's
+ * buffer, so a few small blocks could keep a whole segment in memory. A block is therefore copied
+ * if `blocks` together use less than half of its buffer.
  */
 function createBlockDetacher(blocks: readonly Buffer[]): (block: Buffer) => Buffer {
   const usedBytes = new Map<ArrayBufferLike, number>();

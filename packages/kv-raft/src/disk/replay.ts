@@ -66,8 +66,8 @@ type SegmentEnd = {
 };
 
 /**
- * How many segments to read even though a snapshot covers them. Lagging followers may need their
- * entries, and a running member keeps about this much in memory.
+ * The number of extra segments to read even though a snapshot covers them. Lagging followers may
+ * need the entries in them, and a running member keeps about this much in memory.
  */
 const coveredSegmentsMax = 4;
 /** The size of a record's leading length and type fields. */
@@ -105,9 +105,10 @@ export async function replayLog(fs: ReaderFs, walDir: string, coveredIndex = 0):
       throw corruptionError(path, 0, state, `its original name was ${name}`);
     checkSameIdentity(path, header.identity, state.identity);
     if (header.previousCrc !== state.crc) {
-      // The checksum chain is broken, so report any garbage at the end of the previous segment as
-      // the cause. With an intact chain, such garbage is harmless: it is a torn tail whose zeroing
-      // was lost in a failed sync.
+      // The checksum chain is broken. If the previous segment ends in garbage, report that as the
+      // cause.
+      // When the chain is intact, such garbage is harmless. It is a torn tail that was zeroed, but
+      // the zeroing was lost in a failed sync.
       if (previousFile.used > end.offset) throw corruptRecordError(end, state);
       throw corruptionError(path, 0, state, 'it does not continue the previous segment');
     }
@@ -242,8 +243,8 @@ function applyRecord(record: WalRecord, state: ReplayState): number {
 }
 
 /**
- * Returns the offset of the first valid record from `start` on whose sequence number is above
- * `sequence`. Such a record proves corruption, because a torn write cannot leave one.
+ * Searches from `start` for a valid record with a sequence number above `sequence`, and returns its
+ * offset. Such a record proves corruption, because a torn write cannot leave one.
  */
 function findLaterRecord(bytes: Buffer, start: number, sequence: number): number | undefined {
   for (let offset = start; offset + recordHeaderBytes < bytes.length; offset += 1) {

@@ -16,7 +16,7 @@ const segmentMagic = 0x43524c57;
 const etcdWalPrefix = Buffer.from([0x08, 0x04, 0x10, 0x00]);
 
 export type SegmentHeader = {
-  /** The format level (see `entryLevel`) needed to read this log. It never decreases. */
+  /** The format level (see `formatLevel`) needed to read this log. It never decreases. */
   readonly format: number;
   readonly identity: Identity;
   readonly number: number;
@@ -151,8 +151,8 @@ export class SegmentPipeline {
 
   /**
    * Returns the preallocated segment file, opened for durable writes. If none is ready, tries to
-   * create one of size `bytes` instead of the full segment size. Resolves to undefined if there is
-   * no space, and rejects on a disk failure.
+   * create one of size `bytes`, which may be less than a full segment. Resolves to undefined if
+   * there is no space, and rejects on a disk failure.
    */
   async take(bytes = this.#segmentBytes): Promise<DiskFile | undefined> {
     this.#isTaken = true;

@@ -6,7 +6,7 @@ import { NoSpaceError, isOutOfSpace } from './errors.js';
 import type { Reserve } from './reserve.js';
 
 export type FullDiskPolicy =
-  /** Retry until there is space. Used for writes that a caller needs, and whose data is stored nowhere else. */
+  /** Retry until there is space. This is for required writes, whose data is not stored anywhere else. */
   | 'wait'
   /** Fail with NoSpaceError. Used for optional writes. */
   | 'fail';
@@ -17,6 +17,7 @@ export type SpaceManagerOptions = {
   readonly clock: Clock;
   readonly reserve: Reserve;
   readonly onSpace: (state: 'full' | 'ok') => void;
+  /** Throws if another process now holds the lock on the directory. */
   readonly confirmHeld?: (() => void) | undefined;
 };
 
@@ -35,9 +36,10 @@ export class SpaceManager {
   }
 
   /**
-   * Runs `write`, and retries it while the disk is full. `write` must redo all of its work each
-   * time. Rejects with NoSpaceError if the disk stays full and `policy` is `fail` or `close` was
-   * called. Other errors are not retried.
+   * Runs `write`, and retries it while the disk is full, so `write` must be safe to repeat. Other
+   * errors are not retried.
+   * Rejects with NoSpaceError instead of waiting for space if `policy` is `fail` or `close` has
+   * been called.
    */
   async run<T>(policy: FullDiskPolicy, write: () => Promise<T>): Promise<T> {
     this.#pendingWrites += 1;
@@ -46,8 +48,8 @@ export class SpaceManager {
         try {
           this.#options.confirmHeld?.();
           const result = await write();
-          // Check the lock again. A process that took it over during the write may have read the
-          // log too early to see this write.
+          // Check the lock again. If another process took it over during the write, that process
+          // may have read the log before this write was complete.
           this.#options.confirmHeld?.();
           return result;
         } catch (error) {

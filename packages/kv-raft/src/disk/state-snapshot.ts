@@ -14,8 +14,11 @@ export class SnapshotContentError extends CodedError<'E_SNAPSHOT_CONTENT'> {}
 export type MachineTag = 'v2' | 'v3';
 
 /**
- * The state used to detect duplicate requests. Each tuple holds a session's ID, its low-water mark,
- * the index of its last command, and its applied sequence numbers at or above the mark.
+ * The state used to detect duplicate requests. Each tuple describes one session:
+ * - its ID
+ * - its low-water mark
+ * - the log index of its last command
+ * - the applied sequence numbers at or above the low-water mark
  */
 export type SessionsData = readonly (readonly [number, number, number, readonly number[]])[];
 

@@ -33,11 +33,9 @@ export type WalOptions = {
   readonly segments: readonly SegmentInfo[];
   readonly tail: { readonly offset: number; readonly sequence: number; readonly crc: number };
   readonly lastIndex: number;
-  /**
-   * The latest hard state in the log. It is repeated at the start of each new segment, as are the
-   * latest `markers`.
-   */
+  /** The latest hard state in the log. It is repeated at the start of each new segment. */
   readonly hardState: HardState | undefined;
+  /** The committed snapshots. The latest ones are repeated at the start of each new segment. */
   readonly markers: readonly SnapshotMarker[];
   readonly reserve: Reserve;
   /** The size of the reserve file. On a full disk, an emergency segment can be at most this large. */
@@ -233,9 +231,9 @@ export class Wal {
   }
 
   /**
-   * Switches to a new segment. Its first records repeat the hard state and snapshot markers, so
-   * that it is self-contained once earlier segments are deleted. They are durable before the file
-   * is renamed into place, so a crash midway leaves the old segment as the last one.
+   * Switches to a new segment. Its first records repeat the hard state and the snapshot markers, so
+   * that the earlier segments can be deleted. The file gets its final name only once those records
+   * are durable, so after a crash the old segment is still the last one.
    */
   async #roll(policy: FullDiskPolicy): Promise<void> {
     const { fs, dir, identity } = this.#options;
@@ -267,7 +265,7 @@ export class Wal {
       await this.#space.run(policy, () => fs.rename(tempPath, join(dir, name)));
     } catch (error) {
       await file.close();
-      // Discard the taken file and restart the pipeline, so that the space checks resume.
+      // Discard the taken file and prepare a new one, so that the space checks resume.
       if (error instanceof NoSpaceError) this.#pipeline.prepareNext();
       throw error;
     }

@@ -16,8 +16,8 @@ export type EtcdFiles = {
   /** Path of the v3 snapshot, or undefined if there is no v3 data. */
   readonly snapshot: string | undefined;
   /**
-   * The file with the v2 keys, or undefined if there are none. `hidden` lists the hidden keys
-   * (those starting with `_`), which `etcdctl import` only imports if they are named explicitly.
+   * The file with the v2 keys, or undefined if there are none. `hidden` lists the keys that start
+   * with `_`. `etcdctl import` skips those unless they are named explicitly.
    */
   readonly v2Keys: { readonly path: string; readonly hidden: readonly string[] } | undefined;
   /** Whether there are v2 users. They are not exported. */
@@ -53,8 +53,7 @@ const defaultMember = { name: 'default', peerUrls: ['http://localhost:2380'] };
 
 /**
  * Exports the data at `from` as the data directory of a single-member etcd cluster. `token` must be
- * unique to this cluster. v2 keys are not exported, so this returns the top-level paths of those
- * that were left out.
+ * unique to this cluster. v2 keys cannot be exported, so the result lists their top-level paths.
  */
 export async function writeEtcdDataDir(
   from: string,
@@ -95,8 +94,8 @@ type SavedNode = {
 };
 
 /**
- * Builds the tree that `etcdctl import` reads. That command ignores directory TTLs, so each key
- * gets the earliest expiration of itself and its parent directories.
+ * Builds the tree that `etcdctl import` reads. That command ignores directory TTLs. So if a
+ * directory expires before a key inside it, the key gets the directory's expiration.
  */
 function buildSavedTree(nodes: readonly PlainNode[]): SavedNode {
   const root = { Children: emptyChildren(), earliestExpiration: Infinity };

@@ -96,8 +96,8 @@ export type ImportRecord = {
   /** The index of the last imported entry. */
   readonly index: number;
   /**
-   * The mtime of the newest WAL file at the time of the import. As long as it is unchanged, etcd
-   * has written nothing since.
+   * The mtime of the newest WAL file at the time of the import. If the file still has this mtime,
+   * etcd has written nothing since.
    */
   readonly changedAt: number | undefined;
   /** Whether the import included v3 data. */

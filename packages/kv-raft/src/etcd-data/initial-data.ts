@@ -23,7 +23,10 @@ import { EtcdState, formatEtcdName, readEtcdData, toMajorMinor } from './state.j
 import { readV3Data } from './v3-data.js';
 
 export type InitialData = {
-  /** The last log index that the data reflects. It is preserved because leases refer to log indexes. */
+  /**
+   * The index of the last log entry that the data reflects. The new cluster continues from this
+   * index, because leases refer to log indexes.
+   */
   readonly index: number;
   /** Keys, users and roles of the v2 API. */
   readonly store: Store;
@@ -37,13 +40,19 @@ export type InitialData = {
 
 type Dependencies = { readonly clock: Clock; readonly logger: Logger };
 
-/** A v3 snapshot with this name in a backup directory replaces the backup's own v3 keys. */
+/**
+ * The name of an optional v3 snapshot in a backup directory. If it exists, it replaces the v3 keys
+ * in the backup.
+ */
 export const v3SnapshotFileName = 'snapshot.db';
 
 export type InitialDataOptions = {
   /** Whether to accept a snapshot with a missing or wrong hash. */
   readonly skipsHash: boolean;
-  /** The number to add to the v3 revision, so that watches held by the old cluster's clients are canceled. */
+  /**
+   * The number to add to the v3 revision. Bumping it cancels the watches that clients started on
+   * the old cluster.
+   */
   readonly bumpRevision?: number;
 };
 

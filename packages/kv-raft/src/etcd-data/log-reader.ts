@@ -186,8 +186,8 @@ function applyRecord(record: Buffer, state: ReadState): void {
 }
 
 /**
- * Appends an entry. If its index is already taken, it replaces that entry and all later ones, which
- * came from an earlier leader.
+ * Appends an entry. If the log already has an entry at that index, it came from an earlier leader.
+ * That entry and all later ones are then discarded.
  */
 function addEntry(entry: Buffer, state: ReadState): void {
   const { type, term, index } = entryHeader.decode(entry);

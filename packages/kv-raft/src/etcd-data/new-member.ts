@@ -1,6 +1,6 @@
 // Creates a Corral member from the data of a real etcd. The member starts from one snapshot in its
-// own directory, as a single-member cluster with new IDs, so the old cluster cannot mistake it for
-// one of its members.
+// own directory, as a single-member cluster. It gets new IDs, so that the old cluster cannot
+// mistake it for one of its members.
 import type { MembershipChange, SnapshotMeta } from '@corral/raft';
 import type { SnapshotInProgress, Store } from '@corral/store';
 import { startStateSnapshot } from '../disk/state-snapshot.js';

@@ -74,8 +74,9 @@ export function readEtcdRequest(data: Buffer): EtcdRequest {
   // A new leader appends an empty entry.
   if (data.length === 0) return undefined;
   const fields = readDelimitedFields(data);
-  // In a bare v2 request, field 2 is the method name. In etcd 3's wrapper, it is the embedded v2
-  // request. The two cannot be confused, because no method name is a valid encoded request.
+  // Field 2 has two meanings. In a bare v2 request, it is the method name. In etcd 3's wrapper, it
+  // is the embedded v2 request. They cannot be confused, because no method name is a valid encoded
+  // request.
   const field2 = fields.get(2);
   if (field2 !== undefined) {
     const isMethod = v2Methods.includes(field2.toString('latin1'));

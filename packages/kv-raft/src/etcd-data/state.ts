@@ -221,9 +221,9 @@ async function readFiles(
 }
 
 /**
- * Returns the path of the current v3 database, which is normally `db`. etcd saves a database
- * received from the leader as INDEX.snap.db and then renames it, but may have been killed before
- * the rename.
+ * Returns the path of the current v3 database, which is normally `db`. When etcd receives a
+ * database from the leader, it saves it as INDEX.snap.db and then renames it to `db`. If etcd was
+ * killed before the rename, the received file is the current one.
  */
 function findDatabase(snapDir: string, snapshotIndex: number): string {
   const defaultPath = join(snapDir, 'db');
@@ -271,9 +271,9 @@ function readDatabaseVersions(path: string): readonly string[] {
 }
 
 /**
- * Extends an error about a missing start of the log with a hint that etcd 3.8 may be the cause. The
- * version check can miss 3.8, because a member stores the old version until its whole cluster is
- * upgraded.
+ * If `error` says that the start of the log is missing, adds a hint that etcd 3.8 may be the cause.
+ * The version check can miss 3.8, because a member stores the old version until its whole cluster
+ * is upgraded.
  */
 function withUpgradeHint(error: unknown): unknown {
   if (!(error instanceof EtcdDataError) || error.details['isStartMissing'] !== true) return error;

@@ -1,5 +1,6 @@
-// Reads the v3 data of a real etcd. That is its database, plus the WAL entries that the database
-// does not include yet, because etcd commits the database up to 100 ms after the WAL.
+// Reads the v3 data of a real etcd from its database, and then applies the WAL entries that the
+// database does not include yet. Such entries exist because etcd commits the database up to 100 ms
+// after the WAL.
 import {
   DatabaseReader,
   MessageType,
@@ -100,7 +101,7 @@ function* readKeyVersions(database: DatabaseReader) {
 
 type LoggedCommand = {
   readonly command: V3Command;
-  /** Set if the command has a plaintext password instead of a hash. Names the user whose password it is. */
+  /** The name of the user, if the command carries a plaintext password instead of a hash. */
   readonly userWithoutHash?: string;
 };
 

@@ -14,8 +14,8 @@ export type EtcdServerOptions = {
   readonly advertiseClientUrls: readonly string[];
   readonly recovered: RecoveredState;
   /**
-   * The peers that a joining member connects to until its log contains its own addition. Empty
-   * after a restart, as in etcd.
+   * The peers that a joining member connects to, until its log contains the entry that adds it to
+   * the cluster. Empty after a restart, as in etcd.
    */
   readonly seedPeers: readonly PeerAddress[];
   readonly storage: Storage;

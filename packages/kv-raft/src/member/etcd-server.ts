@@ -57,7 +57,10 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
   readonly #snapshotter: Snapshotter;
   readonly #proposals: Proposals;
   readonly #proposer: Proposer;
-  /** The queues of linearizable reads. v2 and v3 share one, except in the `etcd` failover mode. */
+  /**
+   * The queues of linearizable reads. The `etcd` failover mode has one for v2 and one for v3.
+   * Otherwise both APIs share one queue.
+   */
   readonly #allReads: ReadonlySet<ReadQueue>;
   readonly #failover: FailoverPolicy;
   readonly #changes: MemberChanges;
@@ -420,8 +423,8 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
   }
 
   /**
-   * Handles a client request that a peer forwarded, or the leader's response to a request that this
-   * member forwarded.
+   * Handles a peer message that is not part of Raft: a forwarded client request, or the leader's
+   * response to one.
    */
   onHostMessage(from: NodeId, message: HostMessage): void {
     switch (message.kind) {
@@ -464,9 +467,9 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
   }
 
   /**
-   * Called when a peer reports that this member has run before. If the log has no entry from any
-   * leader, the member has lost its data, and stops so that it cannot vote. The current term cannot
-   * show this, because a vote alone raises it.
+   * Called when a peer reports that this member has run before. If the log has no entry from a
+   * leader, this member has lost its data, and stops so that it cannot vote. The check uses the
+   * term of the last entry, because a vote alone raises the current term.
    */
   onStartedBefore(): void {
     if (this.#core.lastTerm <= firstTerm) this.onFatal(alreadyBootstrappedError(this.memberId));
@@ -553,9 +556,9 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
 }
 
 /**
- * Returns the recovered state without its snapshot and all but the last log entry. The state
- * machine and the Raft log hold that data, and a second copy would double the memory use of a large
- * store.
+ * Returns the recovered state without its snapshot, and with only its last log entry. The state
+ * machine and the Raft log already hold that data. A second copy would double the memory use of a
+ * large store.
  */
 function withoutSnapshotAndLog({ entries, ...rest }: RecoveredState): RecoveredState {
   return { ...rest, snapshot: undefined, entries: entries.slice(-1) };

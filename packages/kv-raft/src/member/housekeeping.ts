@@ -54,8 +54,8 @@ export class Housekeeping {
 
   /** Publishes this member's name and client URLs, unless the cluster state already has them. */
   announce(leader: NodeId | undefined): void {
-    // Do not publish until this member has saved an entry from a leader. If it restarted as a
-    // published member without such an entry, it would be assumed to have lost its data.
+    // Do not publish until this member has saved an entry from a leader. A published member that
+    // restarts without such an entry is assumed to have lost its data.
     if (leader !== undefined && this.#options.applier.appliedTerm > firstTerm) this.#publish();
   }
 

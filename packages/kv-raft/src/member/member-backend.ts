@@ -99,9 +99,9 @@ export class MemberBackend implements Backend {
     const { recovered, clock, raft, tickMs } = options;
     const { hardState, entries } = recovered;
     if (applier.appliedIndex < hardState.commit) return false;
-    // The commit index on disk may be outdated, so the entries after it may have been acknowledged
-    // to clients. Wait for those too. A single member commits them itself. Otherwise a leader must
-    // confirm them, and the wait is limited to one election timeout.
+    // The commit index on disk may be outdated, so later entries may already have been acknowledged
+    // to clients. Wait until those are applied too. In a single-member cluster, this member commits
+    // them itself. In a larger one it needs a leader, and waits for at most one election timeout.
     if (applier.appliedIndex >= (entries.at(-1)?.index ?? 0)) return true;
     const waitedMs = clock.now() - this.#startedAt;
     const hasOthers = [...applier.voters].some((id) => id !== this.memberId);

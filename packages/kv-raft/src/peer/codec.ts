@@ -46,14 +46,17 @@ export type Hello = {
   readonly clusterId: string;
   readonly from: NodeId;
   readonly to: NodeId;
-  /** The sender's `entryLevel`, which says what kinds of log entries it supports. Omitted by v2-only members. */
+  /** The sender's `formatLevel`, which says what kinds of log entries it supports. Omitted by v2-only members. */
   readonly level?: number;
   /**
-   * True if the sender knows that the recipient has run before, so that the recipient can detect
-   * that it lost its data.
+   * True if the sender knows that the recipient has run before. This lets the recipient detect that
+   * it has lost its data.
    */
   readonly hasStarted?: boolean;
-  /** A random ID of this connection attempt, which `HelloResponse.gaveUp` refers to. */
+  /**
+   * A random ID of this connection attempt. The sender reports it in `HelloResponse.gaveUp` if it
+   * abandons the attempt.
+   */
   readonly dial?: number;
   /** Set if the connection is for transferring one snapshot. */
   readonly snapshot?: { readonly term: number; readonly meta: SnapshotMeta };

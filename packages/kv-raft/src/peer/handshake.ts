@@ -15,9 +15,9 @@ export type DialResult =
       readonly socket: Socket;
       /** The bytes that arrived after the handshake response. */
       readonly rest: Buffer;
-      /** The minimum difference between the two members' clocks, after allowing for the round-trip time. */
+      /** A lower bound on the difference between the two members' clocks, which allows for the round-trip time. */
       readonly clockDifferenceMs: number;
-      /** The peer's `entryLevel`, which says what kinds of log entries it supports. */
+      /** The peer's `formatLevel`, which says what kinds of log entries it supports. */
       readonly level: number;
       /** The peer reports that this member has started before. */
       readonly hasStarted: boolean;
@@ -42,7 +42,7 @@ export type DialResult =
  * far apart. (etcd 3.4, rafthttp/transport.go, ConnReadTimeout)
  */
 export const handshakeTimeoutMs = 5_000;
-/** The dial timeout is this plus one election timeout. (etcd 3.4, etcdserver/config.go, peerDialTimeout) */
+/** Added to the election timeout to get the dial timeout. (etcd 3.4, etcdserver/config.go, peerDialTimeout) */
 const dialExtraMs = 1_000;
 const helloBytesMax = 64 * 1024;
 

@@ -20,7 +20,7 @@ export type LinkOptions = {
   readonly onFrame: (type: number, payload: Buffer) => void;
   /** Called when only part of a frame has arrived. */
   readonly onPartialFrame: () => void;
-  /** Called once. */
+  /** Called once, when the link closes. */
   readonly onClose: (info: LinkCloseInfo) => void;
 };
 
@@ -42,7 +42,7 @@ type CorkedBatch = {
   readonly types: number[];
 };
 
-/** Appends are dropped while more than this many bytes are unsent. Raft resends them. */
+/** Append messages are dropped while more than this many bytes are unsent. Raft resends them. */
 const queueBytesMax = 16 * 1024 * 1024;
 /** All frames are dropped while more than this many bytes are unsent. */
 const hardQueueBytesMax = 2 * queueBytesMax;
@@ -53,8 +53,8 @@ export class Link {
   readonly #timer: Timer;
   #lastReceivedAt: number;
   /**
-   * How long the link may be silent. It is longer until the first bytes arrive, which can take a
-   * full round trip after the handshake.
+   * How long the link may be silent. The timeout is longer before the first bytes arrive, because
+   * they can take a full round trip after the handshake.
    */
   #readTimeoutMs: number;
   #lastSentAt: number;
@@ -98,8 +98,8 @@ export class Link {
   }
 
   /**
-   * Sends frames. All frames of one event-loop iteration share one socket write, because a write
-   * costs much more than its bytes.
+   * Sends frames. All frames of one event-loop iteration share one socket write, because each write
+   * has a high fixed cost.
    */
   send(frames: readonly Encoded[]): void {
     if (this.#isClosed) return;

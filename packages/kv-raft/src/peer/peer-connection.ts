@@ -28,7 +28,7 @@ export type PeerConnectionOptions = {
   readonly metrics?: PeerMetrics | undefined;
   readonly onFrame: (type: number, payload: Buffer) => void;
   readonly onPartialFrame: () => void;
-  /** This member's `entryLevel`, which says what kinds of log entries it supports. */
+  /** This member's `formatLevel`, which says what kinds of log entries it supports. */
   readonly level: number;
   /** Returns the lowest entry level that the peer must support. */
   readonly levelMin: () => number;
@@ -63,13 +63,13 @@ export class PeerConnection {
   #failures = 0;
   #lastLoggedReason = '';
   /**
-   * Whether the peer closed the last connection and every dial since, as an exiting process does.
-   * If so, ECONNREFUSED on the next dial proves that it has exited.
+   * Whether the peer closed the last connection, and has closed every new one since. An exiting
+   * process does this, so ECONNREFUSED on the next dial proves that the peer has exited.
    */
   #closedByPeer = false;
   /** Whether the last connection timed out, in which case the peer may still be running. */
   #wentSilent = false;
-  /** Whether the backoff has already been skipped since the last disconnect. It is skipped only once. */
+  /** Whether this member has redialed without backoff after a failed dial. This is allowed once per disconnect. */
   #hasRedialedImmediately = false;
   #upSince = 0;
   #linkLevel = 0;
@@ -130,8 +130,8 @@ export class PeerConnection {
     }
     const keepsLocalDial =
       this.#dialingSocket !== undefined && !this.#dialingSocket.connecting && self < id;
-    // If both sides dialed at once, the peer may have abandoned and closed its own attempt. That
-    // hello can still arrive late, and must not replace the working connection.
+    // If both sides dialed at once, the peer may have abandoned its own attempt. The hello of that
+    // attempt can still arrive late, and must not replace the working connection.
     const isAbandonedDial = dial !== undefined && dial === this.#peerAbandonedDial;
     if (keepsLocalDial || isAbandonedDial) {
       respond({ ok: false, reason: 'simultaneous', message: 'both sides dialed at once' });
@@ -254,8 +254,8 @@ export class PeerConnection {
         const mayBeExiting = this.#closedByPeer && result.kind === 'failed' && result.closedByPeer;
         if (!mayBeExiting) this.#closedByPeer = false;
         if (hasExited) this.#options.onDown('refused');
-        // A peer that was reported as silent and now refuses or closes the dial is not just paused,
-        // so report it as lost.
+        // If a silent peer now refuses or closes the connection, it is not just paused. Report it
+        // as lost.
         const isPeerGone =
           result.kind === 'connection-refused' || (result.kind === 'failed' && result.closedByPeer);
         if (this.#wentSilent && isPeerGone) {

@@ -422,10 +422,11 @@ export class PeerTransport implements Transport {
 const serverAuthOid = '1.3.6.1.5.5.7.3.1';
 
 /**
- * Checks that a certificate belongs to the member with these peer URLs, and returns the problem if
- * not. The CA's signature alone does not identify the machine. A member uses one certificate for
- * listening and dialing, so it must allow server authentication and match the host of one URL. If
- * `peerUrls` is empty, any host is accepted.
+ * Checks that a certificate belongs to the member with these peer URLs, and returns a description
+ * of the problem if not. The CA's signature alone does not identify the machine.
+ * A member uses one certificate for both listening and dialing. So the certificate must allow
+ * server authentication, and must match the host of one URL. If `peerUrls` is empty, any host is
+ * accepted.
  */
 function checkMemberCertificate(
   certificate: Pick<PeerCertificate, 'subject' | 'subjectaltname' | 'ext_key_usage'>,

@@ -12,10 +12,7 @@ import type { SnapshotWriter } from '../disk/storage.js';
 export type HostMessage =
   /** Asks the leader to append commands. Each is the data of one log entry, and contains its request ID. */
   | { readonly kind: 'propose'; readonly commands: readonly Uint8Array[] }
-  /**
-   * Like `propose`, but relayed to the leader by a follower that received it by mistake. Rejections
-   * are not reported.
-   */
+  /** Like `propose`, but relayed by a follower that was mistaken for the leader. Rejections are not reported. */
   | { readonly kind: 'handOn'; readonly commands: readonly Uint8Array[] }
   /** The leader rejected the commands with these request IDs, and appended none of them. */
   | {
@@ -58,7 +55,7 @@ export interface TransportEvents {
   onSnapshotSent(to: NodeId, arrived: boolean): void;
   /** A peer reports that this member has started before. Called before any message from that peer. */
   onStartedBefore(): void;
-  /** A peer has connected. `level` is its `entryLevel`, and is omitted by transports that do not check versions. */
+  /** A peer has connected. `level` is its `formatLevel`, and is omitted by transports that do not check versions. */
   onPeerUp(node: NodeId, level?: number): void;
   onPeerDown(node: NodeId, reason: PeerDownReason): void;
   /** A peer reports that this member has been removed from the cluster. */
@@ -68,7 +65,10 @@ export interface TransportEvents {
 export type PeerAddress = {
   readonly id: NodeId;
   readonly peerUrls: readonly string[];
-  /** Whether the peer has run before. The handshake tells the peer, so that it can detect that it lost its data. */
+  /**
+   * Whether the peer has run before. This is sent in the handshake, so that the peer can detect
+   * that it has lost its data.
+   */
   readonly hasStarted?: boolean;
 };
 
@@ -91,7 +91,7 @@ export interface Transport {
   setPeers(peers: readonly PeerAddress[]): void;
   /** Sets the IDs of removed members, which are told about their removal when they connect. */
   setRemoved(ids: ReadonlySet<NodeId>): void;
-  /** Rejects peers whose `entryLevel` is below `level`, and disconnects those that are already connected. */
+  /** Rejects peers whose `formatLevel` is below `level`, and disconnects those that are already connected. */
   requireLevel?(level: number): void;
   connected(node: NodeId): boolean;
   /** Whether the peer is connected but has sent nothing for an election timeout. */

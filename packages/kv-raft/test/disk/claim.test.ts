@@ -50,7 +50,7 @@ describe('a lock holder that proves it is alive with heartbeats', () => {
     const successor = await startClaimant(dir);
 
     await paused.clock.advance(ms);
-    // So far only a heartbeat can have noticed the loss. `confirm` must notice it even if no time
+    // So far only a heartbeat can have noticed the loss. `assertHeld` must notice it even if no time
     // has passed, because the clock may have been paused too.
     expect(paused.lostErrors).toHaveLength(ms === 0 ? 0 : 1);
     expect(() => paused.claim.confirm()).toThrow('another process took over the directory');

@@ -1,4 +1,4 @@
-// Tests `LoggedEntries`, using a plain array of entries as the reference model.
+// Tests `ReplayedEntries`, using a plain array of entries as the reference model.
 import { seededPrng } from '@corral/kit';
 import type { Entry } from '@corral/raft';
 import { expect, it } from 'vitest';

@@ -21,7 +21,7 @@ export async function status(context: Context): Promise<number> {
   stdout(`Available: ${available}\nMax: ${max}\n`);
   const ids = holders.map(({ id }) => `${escapeControls(id)}\n`);
   if (ids.length > 0) stdout(`\nMACHINE ID\n${ids.join('')}`);
-  // Print the notes to stderr, because scripts read one ID per line from stdout.
+  // Print the holders' metadata to stderr, because scripts read one ID per line from stdout.
   for (const holder of holders) stderr(formatHolderNote(holder, context));
   if (problem === undefined) return 0;
   stderr(`${problem}\n`);

@@ -37,8 +37,8 @@ export async function runDaemon(options: DaemonOptions, signal: AbortSignal): Pr
   try {
     for (;;) {
       onState('running');
-      // Release any lock still held from before the last reboot, because other machines are waiting
-      // for it.
+      // Release any lock still held from before the last reboot, because other machines may be
+      // waiting for it.
       await slot.release(signal);
       await updates.waitFor(needsReboot, signal);
       onState('reboot-planned');

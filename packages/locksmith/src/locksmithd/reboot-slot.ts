@@ -1,5 +1,6 @@
 // Acquires this machine's reboot slot: it waits for the reboot window and, if locking is enabled,
-// for the lock. The lock is never held outside the window, so that other machines can reboot.
+// for the lock. The lock is released while waiting for the window, so that other machines can
+// reboot.
 import { backoff, errorMessage, formatGoDuration } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import { describeConnectionError } from '../connect.js';
@@ -92,7 +93,10 @@ export class RebootSlot {
     }
   }
 
-  /** Returns the name of another program that acquired the lock for this machine and will release it, if any. */
+  /**
+   * Returns the name of the program that holds the lock on behalf of this machine, if it is not
+   * locksmithd. That program is responsible for releasing it.
+   */
   async #findOwningProgram(lock: RebootLock, signal?: AbortSignal): Promise<string | undefined> {
     const { holders } = await lock.status({ signal });
     return holders.find(({ id }) => id === this.#options.machineId)?.note?.releasedBy;

@@ -15,7 +15,8 @@ export class Chunk {
   readonly owner: object;
   /**
    * The latest version of each key. An element is undefined if `#rangeTombstone` deleted the key
-   * and it has not been written since. The array is empty if all elements would be undefined.
+   * and it has not been written since. To save memory, the array may be empty if all elements would
+   * be undefined.
    */
   #versions: (Version | undefined)[];
   #rangeTombstone: RangeTombstone | undefined;
@@ -63,8 +64,8 @@ export class Chunk {
   }
 
   /**
-   * Returns one version per slot, on which `at(revision)` gives the key's state at that revision.
-   * Keys that were already deleted by then may be missing.
+   * Returns one version per slot, for a read at `revision`. Call `at(revision)` on a version to get
+   * the key's state at that revision. Keys that were already deleted by then may be missing.
    */
   versionsAt(revision: number): readonly (Version | undefined)[] {
     if (this.#rangeTombstone === undefined || revision >= this.#rangeTombstone.modRevision)

@@ -22,8 +22,8 @@ export class KeyIndex {
   #chunks: Chunk[] = [];
   #owner = {};
   /**
-   * The key of the last `#seek`, which left its position in `#chunkIndex` and `#slot`. A write
-   * calls `get` and then `set` for the same key, so this saves the second search.
+   * The key of the last `#seek`, whose position is in `#chunkIndex` and `#slot`. A write calls
+   * `get` and then `set` for the same key, so caching the position saves the second search.
    */
   #lastKey: Bytes | undefined;
   #chunkIndex = 0;
@@ -59,9 +59,9 @@ export class KeyIndex {
   }
 
   /**
-   * Calls `visit` for each key in the range, in order, until it returns false. Call `at(revision)`
-   * on the version that it receives to get the key's state at that revision. Keys that were already
-   * deleted by then may be skipped.
+   * Calls `visit` with a version of each key in the range, in key order, until it returns false.
+   * Call `at(revision)` on that version to get the key's state at `revision`. Keys that were
+   * already deleted by then may be skipped.
    */
   walk(range: KeyRange, revision: number, visit: (version: Version) => boolean): void {
     this.forEachChunk(range, ({ chunk, start, end }) => {

@@ -22,9 +22,9 @@ export class Keyspace {
   /** Bytes of the versions that compaction has made unreadable. */
   #supersededBytes = 0;
   #putBytes = 0;
-  /** The log position up to which compaction has freed old versions. */
+  /** How far compaction has progressed, as a position in the revision log. */
   #compactedPosition = 0;
-  /** The log position that compaction must reach. */
+  /** The position in the revision log at which compaction will be complete. */
   #compactTarget = 0;
   /** Holds placed by `holdCompaction`. Compaction frees nothing past the lowest held revision. */
   readonly #compactionHolds = new Set<{ readonly revision: number }>();
@@ -180,8 +180,7 @@ export class Keyspace {
     for (; this.#compactedPosition < end; this.#compactedPosition += 1) {
       const version = this.log.at(this.#compactedPosition);
       if (version === undefined) continue;
-      // Reads at any readable revision now stop at this version or a later one, so older ones can
-      // be freed.
+      // No readable revision needs an older version of this key, so free those versions.
       version.forgetPrevious();
       const isDeleted = version.version === 0 && this.index.get(version.key) === version;
       if (isDeleted) this.index.remove(version.key);
@@ -192,9 +191,9 @@ export class Keyspace {
   }
 
   /**
-   * Keeps every currently readable revision from being freed until the returned function is called.
-   * Compactions that were requested earlier still proceed, because a series of overlapping reads
-   * could otherwise block them forever.
+   * Keeps all currently readable revisions from being freed until the returned function is called.
+   * Compactions that were requested earlier still proceed, because overlapping reads could
+   * otherwise block them forever. Pass -1 to pause those too.
    */
   holdCompaction(revision = this.#compactRevision): () => void {
     const hold = { revision };

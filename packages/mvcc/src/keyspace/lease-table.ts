@@ -5,7 +5,7 @@ export type Lease = {
   readonly id: bigint;
   /** The TTL in seconds, as granted. */
   readonly grantedTtl: number;
-  /** The index in the server's log of the last renewal, or 0 if there was none. */
+  /** The Raft log index of the last renewal, or 0 if there was none. */
   readonly renewedAt: number;
   readonly keys: ReadonlySet<Bytes>;
 };

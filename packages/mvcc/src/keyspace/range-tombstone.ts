@@ -40,7 +40,10 @@ export class RangeTombstone {
     return deletion;
   }
 
-  /** One version per key, on which `at` gives the key's state at a revision before the deletion. */
+  /**
+   * One version per key, for reads at a revision before the deletion. Call `at` on a version to get
+   * the key's state at that revision.
+   */
   get versions(): readonly Version[] {
     return this.#versions;
   }

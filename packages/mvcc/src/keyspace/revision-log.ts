@@ -12,8 +12,8 @@ type Block = {
   readonly versions: Version[];
   readonly rangeTombstone: RangeTombstone | undefined;
   /**
-   * The running total of superseded bytes (see `push`) after each version. A range tombstone's
-   * block has a single total.
+   * A running total of the bytes that compaction can free, with one element per version. A block
+   * with a range tombstone has a single element.
    */
   readonly superseded: number[];
 };
@@ -84,8 +84,8 @@ export class RevisionLog {
   }
 
   /**
-   * Returns the bytes that are freed by compacting all versions before `position`, which must be
-   * the first position of a revision.
+   * Returns how many bytes are freed by compacting all versions before `position`. `position` must
+   * be the start of a revision.
    */
   supersededBefore(position: number): number {
     const block = this.#findBlock(position - 1);

@@ -6,7 +6,10 @@ import type { KeyIndex } from './key-index.js';
 import type { StepBudget, Incremental } from './incremental.js';
 import type { Version } from './version.js';
 
-/** An incremental form of `KeyIndex.walk`. */
+/**
+ * Calls `visit` for each key in the range until it returns false, like `KeyIndex.walk`. Yields
+ * whenever `budget` is used up.
+ */
 export function* walkInParts(
   index: KeyIndex,
   { from, to }: KeyRange,

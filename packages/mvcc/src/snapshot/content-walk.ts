@@ -1,6 +1,6 @@
 // Incrementally visits every version that is still readable, while writes continue. Nothing has to
-// be copied: versions are immutable, newer ones are recognized by their revision, and compaction is
-// held back during the walk. There are two phases:
+// be copied: versions are immutable, newer ones are recognized by their revision, and the caller
+// holds back compaction. There are two phases:
 //
 // 1. Walk the index for the keys that have not changed since the compacted revision.
 // 2. Walk the log from that revision on. Before a key's first change, visit the version that it
@@ -70,8 +70,8 @@ export class ContentWalk {
   }
 
   /**
-   * If `version` is its key's first change after the compacted revision, returns the older version
-   * that is visible at that revision.
+   * Returns the version of the key that was current at the compacted revision, if `version` is the
+   * first change after it. Otherwise returns undefined.
    */
   #baseVersion(version: Version): Version | undefined {
     if (version.modRevision <= this.compactRevision) return undefined;

@@ -4,8 +4,8 @@ import type { Bytes, KeyValue } from '../requests/requests.js';
 
 export type ImportedContent = {
   /**
-   * The source store's compacted revision, or 0 if it was never compacted. Of the versions below
-   * it, only the latest of each key is imported.
+   * The source store's compacted revision, or 0 if it was never compacted. For earlier revisions,
+   * only the latest version of each key is imported.
    */
   readonly compactRevision: number;
   /** In write order. A `version` of 0 marks a deletion. */
@@ -22,8 +22,8 @@ export function importKeyspace({ compactRevision, versions, leases }: ImportedCo
     else if (kv.version === 0) baseVersions.delete(kv.key);
     else baseVersions.set(kv.key, kv);
   }
-  // Add a placeholder if the compacted revision has no change, which happens when etcd has dropped
-  // its deletions. This store requires a change in every readable revision.
+  // This store requires a change in every readable revision. The compacted revision has none if
+  // etcd has dropped its deletions, so add a placeholder.
   if (compactRevision > 1 && history[0]?.modRevision !== compactRevision) {
     history.unshift(placeholderTombstone(compactRevision));
   }

@@ -13,7 +13,7 @@ import {
 } from './snapshot-format.js';
 import type { Version } from '../keyspace/version.js';
 
-/** The cost of a key that has nothing to write, when counted against `maxBytes`. */
+/** A key that has nothing to write counts as this many bytes toward `maxBytes`. */
 const bytesPerSkip = 16;
 
 export class SnapshotWriter {

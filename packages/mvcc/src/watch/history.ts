@@ -11,7 +11,7 @@ export type HistoryBatch = {
   readonly nextRevision: number;
 };
 
-/** The cost of a change that does not match the filter, when counted against `maxBytes`. */
+/** A change that does not match the filter counts as this many bytes toward `maxBytes`. */
 const bytesPerSkip = 32;
 
 /**

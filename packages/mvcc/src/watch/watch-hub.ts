@@ -62,8 +62,8 @@ type WatcherState = {
   readonly listener: WatchListener;
   state: 'live' | 'behind' | 'closed';
   /**
-   * The first revision still to deliver. While the watcher is live, this is only a lower bound (see
-   * `#nextRevisionOf`).
+   * The first revision still to deliver. It is not updated while the watcher is live, so use
+   * `#nextRevisionOf` to get the current value.
    */
   nextRevision: number;
   /** The last revision delivered to the listener. */
@@ -204,8 +204,8 @@ export class WatchHub {
   }
 
   /**
-   * Returns the first revision that the watcher has not received. During `notify`, that is the
-   * revision being delivered, until this watcher's listener has been called.
+   * Returns the first revision that the watcher has not received. While `notify` is delivering a
+   * revision, that revision counts as received once the watcher's listener has been called.
    */
   #nextRevisionOf(watcher: WatcherState): number {
     if (watcher.state !== 'live') return watcher.nextRevision;

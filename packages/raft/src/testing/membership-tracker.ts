@@ -5,7 +5,7 @@ import type { Entry, MembershipChange, NodeId } from '../messages.js';
 
 type Members = { readonly voters: readonly NodeId[]; readonly learners: readonly NodeId[] };
 
-/** A log prefix, identified by its last index and by `chain`, the hash of all its entries. */
+/** A log prefix. `index` is its last index, and `chain` is the hash of all its entries. */
 type Prefix = { readonly index: number; readonly chain: number };
 
 export class MembershipTracker {

@@ -20,7 +20,10 @@ export type DurableLog = {
 export type MemberView = {
   readonly id: NodeId;
   readonly durable: DurableLog;
-  /** Hash of the log prefix up to each index, for the entries that Readys have returned so far. */
+  /**
+   * The hash of the log up to each index. Covers the recovered entries, and those that Readys have
+   * returned since.
+   */
   chain: number[];
   /** The term of each entry appended since the last restart. */
   terms: number[];
@@ -42,7 +45,7 @@ export type MemberView = {
 /** A leader's log during its term. `chain[i]` is the hash of the entries up to index i. */
 type LeaderLog = { readonly chain: number[]; lastIndex: number };
 
-/** `chain` is the hash of the log up to this entry. `term` is the term in which the entry was committed. */
+/** A committed entry. `chain` is the hash of the log up to it, and `term` is the term in which it was committed. */
 type CommittedEntry = { readonly chain: number; readonly term: number };
 
 export class RaftChecker {

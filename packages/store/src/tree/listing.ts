@@ -15,17 +15,17 @@ export type ListingOptions = { readonly recursive: boolean; readonly sorted: boo
  */
 export type ListingPart = { readonly at: 'leaf' | 'begin' | 'end'; readonly node: NodeView };
 
-/** An incremental read. Either consume it completely or call `end`. */
+/** An incremental read of a directory. Either consume it completely or call `end`. */
 export interface Listing {
   /**
-   * Returns the next part, or undefined when the listing is finished. If the call only did
-   * preparatory work, such as sorting, it returns the approximate cost of that work as a number.
-   * Call it again then.
+   * Returns the next part, or undefined when the listing is finished. Returns a number if the call
+   * only did preparatory work, such as sorting. The number is the approximate cost of that work,
+   * and the caller should call `next` again.
    */
   next(): ListingPart | number | undefined;
   /**
-   * Pins the current state of the tree, so that the listing can continue while commands run.
-   * Without this, it must be consumed before the next command. If the pinned state retains too much
+   * Pins the current state of the tree, so that the listing can continue while commands run. An
+   * unpinned listing must be consumed before the next command. If the pinned state retains too much
    * memory, the listing is aborted and `onLost` is called.
    */
   hold(onLost: () => void): void;

@@ -4,7 +4,10 @@
 
 export type Children = Map<string, TreeNode>;
 
-/** The `TreeNode.epoch` of the root and the namespace roots, which every read view includes. */
+/**
+ * The epoch of the root and the namespace roots. It is lower than any view's epoch, so every read
+ * view includes these nodes.
+ */
 export const builtinEpoch = -1;
 
 /** A node's data, apart from its position in the tree. */
@@ -73,7 +76,7 @@ export class TtlEntry {
   readonly node: TreeNode;
   /** Epoch milliseconds. */
   expiration: number;
-  /** Position in the heap, or -1 if the entry is not in the heap. */
+  /** The entry's position in `TtlHeap`, or -1 if it has been removed from it. */
   slot: number;
 
   constructor(node: TreeNode, expiration: number, slot: number) {

@@ -28,8 +28,8 @@ export class ReadViewRegistry {
   #savedBytes = 0;
 
   /**
-   * `bytesMax` limits the old state that is saved for a view. A view that exceeds it is evicted,
-   * provided that it has an `onLost` callback.
+   * `bytesMax` limits how much old state may be saved for one view. A view that exceeds it is
+   * evicted, but only if it has an `onLost` callback.
    */
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax;

@@ -55,8 +55,9 @@ export class RemovedNames {
   }
 
   /**
-   * Serializes the names in preorder, separated by slashes. An empty name closes each node, after
-   * its descendants. Unlike a list of paths, this stays linear in size however deep the tree is.
+   * Serializes the names in preorder, separated by slashes. An empty name follows each node's
+   * descendants, and marks the end of that node. Unlike a list of paths, this format stays linear
+   * in size however deep the tree is.
    */
   pack(): string {
     this.step(Infinity);

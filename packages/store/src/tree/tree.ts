@@ -15,8 +15,8 @@ const readViewBytesMax = 256 * 1024 * 1024;
 export class Tree {
   readonly root: TreeNode;
   /**
-   * The nodes that have an expiration. Also contains the descendants of removed directories until
-   * `tidy` has cleaned them up. `nextToExpire` skips those.
+   * The nodes that have an expiration. The descendants of a removed directory stay here until they
+   * are cleaned up, and `nextToExpire` skips them.
    */
   readonly expiring = new TtlHeap();
   readonly readViews = new ReadViewRegistry(readViewBytesMax);
@@ -91,7 +91,7 @@ export class Tree {
   }
 
   /**
-   * Adds a node that was read from a snapshot. Unlike `add`, it skips `detachString`, because a
+   * Adds a node that was read from a snapshot. Unlike `add`, it skips `copyString`, because a
    * decoded name does not keep a longer string alive.
    */
   load(parent: TreeNode, name: string, content: NodeContent): TreeNode {

@@ -1,9 +1,9 @@
-// A binary min-heap of the nodes that have an expiration. Each entry knows its slot, so it can be
-// moved or removed in O(log n).
+// A binary min-heap of the nodes that have an expiration. Each entry knows its position, so it can
+// be moved or removed in O(log n).
 //
-// The order is total and depends only on content, never on the heap's history. Each expiry takes an
-// index, so members that replayed the log and members that restored a snapshot must expire nodes in
-// the same order.
+// The order is total, and depends only on the nodes, not on the order of past operations. This
+// matters because each expiry takes a store index. A member that replayed the log and one that
+// restored a snapshot must expire nodes in the same order.
 import { depthOf } from './node.js';
 import type { TreeNode } from './node.js';
 import { TtlEntry } from './node.js';

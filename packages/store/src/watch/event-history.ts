@@ -1,5 +1,5 @@
-// A ring buffer of the store's latest events, which lets a watch start at a past index. Every index
-// has exactly one record, including refreshes, so a record's position can be computed from its
+// A ring buffer of the store's latest events, which lets a watch start at a past index. Every store
+// index has exactly one record, even for a refresh. So a record's position can be computed from its
 // index.
 import type { Event } from '../tree/event.js';
 import type { RemovedNames } from '../tree/removed-names.js';

@@ -157,7 +157,7 @@ function parseSpan(text: string, { scale = 1, isYear = false }: Bounds): Span {
   return { first, step: end === first ? 0 : stepSize, last: end };
 }
 
-/** Whether the span lies within the bounds. A repeating span must also match at least two values. */
+/** Whether the range lies within the bounds. A repeating range must also match at least two values. */
 function isWithin({ first, step, last }: Span, { from, to, fromEnd = false }: Bounds): boolean {
   if (!(first >= from && first <= to && step <= to - from)) return false;
   if (last !== undefined) return last <= to && first + step <= last;

@@ -1,4 +1,4 @@
-// Computes when a calendar expression next elapses. Pure. (systemd.time(7))
+// Computes when a calendar expression next elapses. It has no side effects. (systemd.time(7))
 import type { Calendar, Span } from './calendar.js';
 import { toInstant, toWallTime } from './zone-time.js';
 
@@ -55,7 +55,7 @@ function matchesDay({ weekdays, years, months, days, fromEnd }: Calendar, date: 
 }
 
 /**
- * Converts a span of days counted from the end of the month to ordinary days of the month. For
+ * Converts a range of days counted from the end of the month to ordinary days of the month. For
  * example, 1..3 becomes 29..31 in a 31-day month.
  */
 function countFromMonthStart({ first, step, last }: Span, daysInMonth: number): Span {
@@ -88,7 +88,7 @@ function nextTimeOfDay({ hours, minutes, seconds }: Calendar, fromUs: number): n
   }
 }
 
-/** Returns the smallest value in `spans` that is at least `from`. */
+/** Returns the smallest value in `ranges` that is at least `from`. */
 function nextValue(spans: readonly Span[], from: number): number | undefined {
   let next: number | undefined;
   for (const { first, step, last } of spans) {

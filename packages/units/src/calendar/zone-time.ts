@@ -78,7 +78,7 @@ function readLocaltimeLink(root: string): string | undefined {
   try {
     return readLinkTarget(resolveInRoot(root, '/etc/localtime', { followLast: false }));
   } catch {
-    // /etc itself is a symlink loop.
+    // Resolving the path throws if /etc is a symlink loop.
     return undefined;
   }
 }

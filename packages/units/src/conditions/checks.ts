@@ -1,5 +1,5 @@
-// The Condition… and Assert… checks that are supported on nodes of the process runtime.
-// (systemd.unit(5), CONDITIONS AND ASSERTS)
+// The Condition… and Assert… checks that are supported on process nodes, which run as host
+// processes without systemd. (systemd.unit(5), CONDITIONS AND ASSERTS)
 import {
   accessSync,
   constants,
@@ -59,8 +59,8 @@ export const checks: ReadonlyMap<string, Check> = new Map<string, Check>([
   ['User', valueCheck('the user', (subject) => ['root', '0', '@system'].includes(subject))],
   ['Group', valueCheck('the group', (subject) => ['root', '0'].includes(subject))],
   ['Architecture', valueCheck('the architecture', matchesArchitecture)],
-  // Claim to be a container, as Docker nodes do. Like them, a process node has no hardware or
-  // kernel of its own.
+  // Report the virtualization as "container", as Docker nodes do. A process node has no hardware or
+  // kernel of its own either.
   [
     'Virtualization',
     valueCheck('the virtualization', (text) => text === 'container' || parseBoolean(text) === true),
@@ -136,8 +136,8 @@ function booleanCheck(noun: string, description: string, isTrue: (root: string) 
 }
 
 /**
- * Whether `path` is under /usr, /bin, /sbin or /lib. Such paths hold programs and their support
- * files, and fall back to the host if the node lacks them.
+ * Whether `path` is under /usr, /bin, /sbin or /lib. These directories hold programs and their
+ * support files. If the node lacks such a path, the host's is used.
  */
 export function isHostSystemPath(path: string): boolean {
   return /^\/(usr|bin|sbin|lib\w*)\//.test(path);

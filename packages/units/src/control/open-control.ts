@@ -64,7 +64,8 @@ export function openControl(path: string): NodeControl {
         const onEvent = (unit: unknown): void => listener(unit as UnitStatus);
         const watch = (): Call => ({ method: watchCall, params: {} });
         const options = { onEvent, signal: controller.signal, form: createCallCodec(watchCall) };
-        // The watch fails when the node shuts down. Ignore that, because this program is stopped too.
+        // The watch fails when the node shuts down. Ignore the error, because the shutdown also
+        // stops this program.
         sendCall(path, watch, options).catch(() => undefined);
         return () => controller.abort();
       },

@@ -1,6 +1,6 @@
-// Serves the control socket through which a node's programs manage its units. Only the user who
-// runs the cluster can reach it, because nobody else may enter its directory. Requests are still
-// validated like any other input.
+// Serves the control socket through which a node's programs manage its units. The socket's
+// directory is private to the user who runs the cluster. Requests are still validated like any
+// other input.
 import { chmodSync, mkdirSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { CallParams, errorMessage, serveCalls } from '@corral/kit';

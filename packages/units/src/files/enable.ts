@@ -72,8 +72,8 @@ export function enableUnit(
 }
 
 /**
- * Returns the name to use in .wants and .requires links. A template cannot be started, so its
- * DefaultInstance= is used, or undefined if it has none.
+ * Returns the name to use in .wants and .requires links. A template cannot be started, so this
+ * returns the instance named by its DefaultInstance=, or undefined if that is not set.
  */
 function nameToEnable(unit: Unit): string | undefined {
   if (!unit.name.includes('@.')) return unit.name;

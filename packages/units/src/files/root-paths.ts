@@ -7,8 +7,8 @@ const linksMax = 40;
 
 /**
  * Returns the host path of `path` inside `root`. `..` is normalized first and cannot climb above
- * the root. Symbolic links stay inside the root, and absolute ones start from it. The last
- * component is followed only if `followLast` is set. Throws if there are too many links.
+ * the root. Symbolic links stay inside the root, and absolute ones start from it. A link in the
+ * last component is followed unless `followLast` is false. Throws if there are too many links.
  * (path_resolution(7))
  */
 export function resolveInRoot(
@@ -50,7 +50,10 @@ export function pathExists(path: string): boolean {
   }
 }
 
-/** Whether `name` is a valid single file name. It must not be empty, "." or "..", or contain a slash or NUL. */
+/**
+ * Whether `name` is a valid single file name. It must be 1 to 255 characters long, not be "." or
+ * "..", and contain no slash or NUL.
+ */
 export function isFileName(name: string): boolean {
   return name !== '' && name !== '.' && name !== '..' && !/[/\0]/.test(name) && name.length < 256;
 }

@@ -96,7 +96,10 @@ function unmask(root: string, unit: string, persistence: Persistence): readonly 
   return [{ link }];
 }
 
-/** Implements `UnitFiles.stateOf`. (systemctl(1), is-enabled) */
+/**
+ * Returns the state that `systemctl is-enabled` would print, or undefined if the unit has no file.
+ * (systemctl(1))
+ */
 function readFileState(root: string, unit: string): UnitFileState | undefined {
   const [path] = findUnitFiles(root, unit);
   if (path === undefined) return undefined;

@@ -24,7 +24,7 @@ export type Assignment = {
   readonly line: number;
 };
 
-/** A line of a unit file that was ignored. Unlike a warning, `message` does not name the file. */
+/** A line of a unit file that was ignored. `message` does not include the file name or line number. */
 type IgnoredLine = {
   readonly line: number;
   readonly message: string;

@@ -125,8 +125,8 @@ function hasQueuedInput(rows: readonly (readonly string[])[], inode: string): bo
 }
 
 /**
- * Whether a Unix socket has a connection that is not yet accepted. /proc/net/unix lists one under
- * the socket's path, in state 02 (connecting).
+ * Whether a Unix socket has a connection that is not yet accepted. /proc/net/unix lists such a
+ * connection under the socket's path, in state 02 (connecting).
  */
 function hasPendingConnection(rows: readonly (readonly string[])[], inode: string): boolean {
   const path = rows.find((row) => row[6] === inode)?.[7];

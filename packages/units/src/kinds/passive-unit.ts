@@ -15,8 +15,9 @@ export type Activity = {
   readonly isUp: boolean;
   /** How many times the unit has started. */
   readonly count: number;
-  /** Undefined if the unit has not started since boot. Likewise for `stoppedAt`. */
+  /** Undefined if the unit has not started since boot. */
   readonly startedAt: number | undefined;
+  /** Undefined if the unit has not stopped since boot. */
   readonly stoppedAt: number | undefined;
 };
 
@@ -24,16 +25,13 @@ export type Activity = {
 export interface TriggeredUnit {
   readonly name: string;
   readonly activity: Activity;
-  /**
-   * Starts the unit. Resolves with an error message if the unit turns out to be unable to start,
-   * and never rejects.
-   */
+  /** Starts the unit. Resolves with an error message if the unit cannot be started. Never rejects. */
   start(): Promise<string | undefined>;
   /** Calls `listener` whenever the unit's state may have changed. Returns a function that unsubscribes. */
   onChange(listener: () => void): () => void;
 }
 
-/** The dependencies of a `Watcher`. */
+/** The dependencies of a `TriggerWatcher`. */
 export type WatcherContext = {
   readonly name: string;
   readonly state: ServiceState;

@@ -52,8 +52,8 @@ export function readPathUnit(options: KindOptions): PassiveUnitFile {
 }
 
 /**
- * The fingerprints that detect changes to a path. `last` is from the previous poll, and `stable`
- * from the last time that the path was not being written.
+ * The fingerprints that detect changes to a path. `last` is from the previous poll. `stable` is
+ * from the last poll at which the path was not being written.
  */
 type Fingerprints = { last: string; stable: string };
 

@@ -207,8 +207,8 @@ class SocketEvents implements PolledEvents {
     const tempPath = join(dir, name);
     try {
       chmodSync(tempPath, mode);
-      // Only root can change the owner. Without root there is no need, because all users of the
-      // node share one user ID.
+      // Only root can change the owner. An unprivileged node does not need to, because all of its
+      // users share one user ID.
       if ((user ?? group) !== undefined && process.geteuid?.() === 0) {
         const { uid, gid } = findAccount(root, user, group);
         chownSync(tempPath, uid, gid);

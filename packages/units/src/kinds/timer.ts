@@ -87,8 +87,8 @@ function readSchedule({ key, value }: Assignment): Schedule | undefined {
 type Timestamp = { readonly monotonic: number; readonly wall: number };
 
 /**
- * How often a calendar timer rechecks the wall clock, which can be set and keeps running while the
- * node is paused.
+ * How often a calendar timer rechecks the wall clock. This is needed because the wall clock can be
+ * adjusted, and keeps running while the node is paused.
  */
 const wallClockCheckMs = 60_000;
 /** The minimum interval of a repeating timer, so that an interval of zero does not cause a busy loop. */

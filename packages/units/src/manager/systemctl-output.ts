@@ -1,4 +1,4 @@
-// Parses the output of systemctl(1) into unit states. Pure.
+// Parses the output of systemctl(1) into unit states. It has no side effects.
 import type { ActiveState, LoadState, UnitStatus } from './unit-manager.js';
 
 /** Maps each ActiveState to the property that records when the unit entered that state. */

@@ -1,5 +1,6 @@
 // Lints a unit's text for anything that systemd would ignore or reject. The checks do not depend on
-// the machine. Options that only process nodes cannot support are reported by known-options.ts.
+// the machine. Valid options that process nodes cannot support are reported by known-options.ts
+// instead.
 import { nearestName } from '@corral/kit';
 import { parseCalendar } from '../calendar/calendar.js';
 import { Unit, UnitError, parseTimeSpan, parseUnitFile } from '../files/unit-file.js';
@@ -222,13 +223,14 @@ function checkEnvironment({ key, value, line }: Assignment): readonly UnitProble
 }
 
 /**
- * Options whose warnings `checkServiceValues` drops. Environment= is checked separately, and the
- * Standard… options have valid values that `readService` does not support.
+ * The options that are excluded from value warnings. Environment= is checked separately. The
+ * Standard… options have valid values that `readService` does not support, and would wrongly
+ * report.
  */
 const skippedOptionPattern = /^(Environment|Standard(Input|Output|Error))$/;
 /**
- * Whether the assignment is irrelevant to `checkServiceValues`. That function checks only
- * StartLimit… and the [Service] options other than Exec….
+ * Whether the assignment has no value to check. Only the StartLimit… options and the [Service]
+ * options other than Exec… have one.
  */
 const skipsValueCheck = ({ section, key }: Assignment): boolean =>
   section === 'Service' ? key.startsWith('Exec') : !key.startsWith('StartLimit');

@@ -70,8 +70,8 @@ export function ignoredOptionWarnings(unit: Unit): readonly string[] {
 }
 
 /**
- * Whether the option is unsupported. This includes a socket unit's Exec… commands, which would have
- * to run alongside its service.
+ * Whether the option is unsupported. The Exec… commands of a socket unit are unsupported too,
+ * because they would have to run alongside its service.
  */
 function isUnsupported({ section, key }: Assignment): boolean {
   return unsupportedOptions.has(key) || (section === 'Socket' && key.startsWith('Exec'));

@@ -1,4 +1,4 @@
-// Reads a unit's relations to other units, such as ordering, requirements and conflicts.
+// Reads a unit's dependencies on other units, such as ordering, requirements and conflicts.
 // (systemd.unit(5))
 import { expandSpecifiers } from '../files/specifiers.js';
 import type { SpecifierValues } from '../files/specifiers.js';

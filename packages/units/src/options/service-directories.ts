@@ -14,7 +14,10 @@ export type ServiceDirectory = {
   readonly path: string;
   readonly variable: (typeof directoryKinds)[number][2];
   readonly mode: number;
-  /** The removal policy: whether the directory is deleted when the service stops. */
+  /**
+   * When the directory is deleted after the service stops: always, only if the service is not being
+   * restarted, or never.
+   */
   readonly goes: 'always' | 'unless-restarted' | 'never';
   /** Whether the service's user owns the directory. False for the configuration directory, which root owns. */
   readonly isUsers: boolean;
@@ -105,7 +108,7 @@ function isRelativeSubpath(name: string): boolean {
 }
 
 /**
- * Changes the owner if permitted. Without root there is only one user ID, so the files already
+ * Changes the owner if permitted. An unprivileged node has only one user ID, so the files already
  * belong to the unit's user.
  */
 function tryChown(hostPath: string, { uid, gid }: Account): void {

@@ -27,7 +27,7 @@ export function readStdio(values: OptionValues): ServiceStdio {
   };
   const requested = read('StandardOutput');
   const inputPath = typeof input === 'object' ? input.path : undefined;
-  // For stdout, `inherit` means a duplicate of stdin. That is never writable here, so discard the
+  // For stdout, `inherit` means a duplicate of stdin. Stdin is never writable here, so discard the
   // output.
   const output = requested === 'inherit' ? 'null' : (requested ?? 'log');
   const errors = read('StandardError') ?? 'inherit';

@@ -210,8 +210,8 @@ function readType(unit: Unit, values: OptionValues): ServiceType {
   const hasBusName = unit.get('Service', 'BusName') !== undefined;
   const type = values.oneOf('Type', serviceTypes, hasBusName ? 'dbus' : 'simple');
   if (type === 'oneshot' || type === 'notify' || type === 'forking') return type;
-  // `exec` and `idle` behave like `simple` here. A failed exec always fails the start, which covers
-  // `exec`, and there is no console output for `idle` to wait for.
+  // Treat `exec` and `idle` as `simple`. `exec` only adds that a failed exec fails the start, which
+  // always happens here. `idle` only waits for console output, and a node has none.
   if (type === 'simple' || type === 'exec' || type === 'idle') return 'simple';
   const { key, file, line } = unit.list('Service', 'Type').at(-1) ??
     unit.list('Service', 'BusName').at(-1) ?? { key: 'Type', file: unit.name, line: 0 };

@@ -11,8 +11,9 @@ export type ListedProcess = ProgramIds & {
 };
 
 /**
- * How many times `readEnvironment` retries before it starts to sleep between attempts. An exec
- * finishes quickly, unless the process has to wait for a CPU.
+ * The number of attempts to read a process's environment before sleeping between attempts. The
+ * environment is unreadable during an exec, which is brief unless the process has to wait for a
+ * CPU.
  */
 const attemptsWithoutDelay = 100;
 const attemptsMax = 300;
@@ -28,8 +29,8 @@ export function findInvocationProcesses(invocation: string): readonly ListedProc
 }
 
 /**
- * Returns a process's environment. It briefly reads as empty while the process is in exec, so an
- * empty result is retried.
+ * Returns a process's environment. An empty result is retried, because the environment briefly
+ * reads as empty during an exec.
  */
 function readEnvironment(pid: number): readonly string[] {
   for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
@@ -44,8 +45,8 @@ function readEnvironment(pid: number): readonly string[] {
 }
 
 /**
- * Whether an empty environment is final, because the process has exited, is a kernel thread, or was
- * started without one.
+ * Whether the process really has no environment, so that retrying is pointless. This is the case if
+ * it has exited, is a kernel thread, or was started without one.
  */
 function hasNoEnvironment(pid: number): boolean {
   const fields = readStatFields(pid);
@@ -54,8 +55,8 @@ function hasNoEnvironment(pid: number): boolean {
     Number,
   );
   const isKernelThread = ((flags ?? 0) & 0x0020_0000) !== 0;
-  // The environment is also empty in the middle of an exec. The kernel sets the code address
-  // afterward, so a nonzero `codeStart` rules that out.
+  // The environment is also empty in the middle of an exec. The kernel only sets `codeStart` after
+  // that phase, so a nonzero value rules it out.
   const isEmpty = start === end && end !== 0 && codeStart !== 0;
   return state === 'Z' || state === 'X' || isKernelThread || isEmpty;
 }
@@ -80,7 +81,10 @@ function readProcess(pid: number): ListedProcess | undefined {
   return { pid, inside, ...ids };
 }
 
-/** Finds the process whose ID is `inside` in the PID namespace of `referencePid`. */
+/**
+ * Finds the process that has the ID `namespacePid` in the same PID namespace as the host process
+ * `referencePid`.
+ */
 export function findInSameNamespace(
   referencePid: number,
   inside: number,

@@ -30,8 +30,9 @@ export type ProcessRequest = {
   /** File descriptors that the process inherits as fd 3 and up. The readiness pipe, if any, comes after them. */
   readonly sockets?: readonly number[];
   /**
-   * Called when the process writes READY=1 to the readiness pipe. If this is set, the process gets
-   * that pipe as fd 3, and can also watch it to detect that its owner has exited.
+   * Called when the process writes READY=1 to the readiness pipe. The process only gets the pipe if
+   * this is set. It is fd 3 unless there are `sockets`. The process can also watch the pipe to
+   * detect that its parent has exited.
    */
   readonly onReady: (() => void) | undefined;
   /**
@@ -83,8 +84,9 @@ export interface Processes {
    * undefined if there is no wrapper, or the program is not running yet.
    */
   programOf?(pid: number): ProgramIds | undefined;
-  /** Signals every process in a group. Neither this nor `signalProcess` throws if the target no longer exists. */
+  /** Signals every process in a group. Does nothing if the group no longer exists. */
   signalGroup(group: number, signal: NodeJS.Signals): void;
+  /** Signals one process. Does nothing if it no longer exists. */
   signalProcess(pid: number, signal: NodeJS.Signals): void;
   /** Whether any process in the group is still running. Zombies do not count. */
   isGroupAlive(group: number): boolean;
@@ -207,7 +209,10 @@ const outputFlags = {
   truncate: 'w',
 } as const;
 
-/** Returns the command to spawn. If `setup` is set, that is a shell that runs it and then execs the program. */
+/**
+ * Returns the command to spawn. If `setup` is set, the command is a shell that runs the setup
+ * script and then execs the program.
+ */
 function buildCommand({
   file,
   words: args,

@@ -83,8 +83,8 @@ export async function readLastEntries(
       for (const entry of batch) entries.push(entry);
       if (entries.length > count) entries = count === 0 ? [] : entries.slice(-count);
     }
-    // Read more than `count` entries, because the first one returned may inherit its timestamp from
-    // the one before it.
+    // Read more than `count` entries, because the oldest entry returned may inherit its timestamp
+    // from an earlier line.
     if (readsWholeLog || readCount > count) return { entries, reader };
   }
 }

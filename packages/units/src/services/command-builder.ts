@@ -50,8 +50,8 @@ export type ProcessMapping = {
     program: { readonly path: string; readonly environment: Readonly<Record<string, string>> },
   ): readonly string[];
   /**
-   * Whether `path` is one of Corral's own servers. These report READY=1 on an inherited pipe, which
-   * also ties their lifetime to the supervisor.
+   * Whether `path` is one of Corral's own servers. Such a server reports READY=1 on an inherited
+   * pipe. It also uses that pipe to exit when the supervisor does.
    */
   isOwnServer(path: string): boolean;
   /**

@@ -41,7 +41,7 @@ export class MainProcess {
   #watchdog: Timer | undefined;
   #markReady = (): void => undefined;
   /**
-   * Identifies the current start attempt, so that callbacks from an earlier one can be ignored.
+   * Identifies the current start attempt, so that callbacks from an earlier attempt can be ignored.
    * Undefined after `close`.
    */
   #runToken: object | undefined;

@@ -1,5 +1,6 @@
 // Decides whether a service restarts, from Restart= and the way it exited, and limits its start
-// rate. Pure. (systemd.service(5), the table of Restart=; systemd.unit(5), StartLimitIntervalSec=)
+// rate. It does no I/O. (systemd.service(5), the table of Restart=; systemd.unit(5),
+// StartLimitIntervalSec=)
 import { constants } from 'node:os';
 import type { Service } from '../options/service.js';
 import type { ProcessExit } from '../processes/processes.js';
@@ -29,8 +30,11 @@ const coreSignals = new Set([
 ]);
 
 /**
- * Whether an exit counts as success. That is exit code 0, a status in SuccessExitStatus=, or,
- * except for a oneshot service, one of `cleanSignals`. An unknown status is a failure.
+ * Whether an exit counts as success. That is the case for:
+ * - exit code 0
+ * - a status listed in SuccessExitStatus=
+ * - one of `cleanSignals`, unless the service is Type=oneshot
+ * An unknown status is a failure.
  */
 export function isCleanExit(exit: ProcessExit, service: Service): boolean {
   if (exit.code === 0) return true;

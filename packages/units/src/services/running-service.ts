@@ -47,8 +47,8 @@ export class RunningService {
   /** Aborts whatever the current start is waiting for. */
   #startController = new AbortController();
   /**
-   * True during a start. If the main process exits in that time, handling is deferred through
-   * `#exitDuringStart` until the start completes.
+   * True during a start. If the main process exits meanwhile, the exit is stored in
+   * `#exitDuringStart` and handled after the start.
    */
   #isStarting = false;
   /** Whether the last stop exceeded TimeoutStopSec=. */
@@ -427,8 +427,8 @@ export class RunningService {
   }
 
   /**
-   * Whether the service is still meant to run. A stop can change this across an `await`, so it is a
-   * method, which TypeScript does not narrow.
+   * Whether the service is still meant to run. This is a method so that TypeScript does not narrow
+   * the value, which a stop can change during an `await`.
    */
   #shouldRun(): boolean {
     return this.#isStartRequested;

@@ -121,8 +121,8 @@ export class ServiceProcesses {
   }
 
   /**
-   * Finds a process by its ID in the units' PID namespace. Returns undefined if it does not belong
-   * to the service.
+   * Finds a process by its ID in the units' PID namespace. Looks among the service's own processes
+   * first, and then in the whole namespace.
    */
   find(inside: number): ListedProcess | undefined {
     return this.list().find((entry) => entry.inside === inside) ?? this.#processes.find?.(inside);
@@ -143,7 +143,7 @@ export class ServiceProcesses {
     if (this.main !== undefined) this.#processes.signalProcess(this.main, signal);
   }
 
-  /** Sends SIGKILL to all processes immediately. Resolves with false if any survive. */
+  /** Sends `signal` (SIGKILL by default) to all processes immediately. Resolves with false if any survive. */
   kill(signal: NodeJS.Signals = 'SIGKILL'): Promise<boolean> {
     this.signalAll(signal);
     return this.#waitUntilGone(killWaitMs, signal, true);
@@ -151,8 +151,8 @@ export class ServiceProcesses {
 
   /**
    * Terminates the service's processes according to KillMode=, and waits for them to exit. Returns
-   * false if any survive. `onKill` is called just before SIGKILL is sent, and is told whether the
-   * stop timeout expired.
+   * false if the final kill signal was sent to all processes and some survived. `onKill` is called
+   * just before that signal is sent, and is told whether the stop timeout expired.
    */
   async terminate(onKill: (isTimedOut: boolean) => void = () => undefined): Promise<boolean> {
     const { killMode, killSignal, sendSigkill, sendSighup, timeoutStopMs } = this.#service;
@@ -212,7 +212,7 @@ export class ServiceProcesses {
   }
 
   #liveGroups(): readonly number[] {
-    // If the main process is our child, its group counts as alive until its exit event arrives.
+    // A main process that we spawned reports its own exit, so its group counts as alive until then.
     // Other groups are polled.
     const child = this.#main?.ids === undefined ? this.main : undefined;
     for (const group of [...this.#groups.keys()]) {

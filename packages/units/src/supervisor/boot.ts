@@ -11,7 +11,10 @@ export type BootOptions = {
    * cloud-config configures them.
    */
   readonly wanted?: readonly string[];
-  /** A unit that starts out of turn if earlier boot jobs are slow. It still honors After= and Before=. */
+  /**
+   * A unit that stops waiting for its turn in the boot sequence if earlier jobs are slow. It still
+   * honors After= and Before=.
+   */
   readonly urgent?: string;
 };
 
@@ -26,8 +29,8 @@ const bootTargets = ['sockets', 'timers', 'paths', 'multi-user', 'default'].map(
 );
 
 /**
- * Decides which units start at boot. If a unit is both wanted by a target and named by a command,
- * the command determines when it starts.
+ * Records the boot in the node's root directory, and decides which units start. If a unit is both
+ * wanted by a target and named by a command, the command determines when it starts.
  */
 export function planBoot(
   root: string,
@@ -49,7 +52,7 @@ export function planBoot(
 
 /**
  * Returns the built-in units that the cloud-config configures. They start without an explicit
- * command, as corral-node.service arranges in a container.
+ * command. In a container, corral-node.service starts them the same way.
  */
 function configuredUnits(root: string): readonly string[] {
   const stackUnits = ['etcd2.service', 'locksmithd.service'];

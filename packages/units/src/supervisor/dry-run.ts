@@ -31,7 +31,7 @@ export function dryRunBoot(
   const verdicts = new Map<string, StartVerdict | undefined>();
   const getVerdict = (name: string): StartVerdict | undefined => {
     if (verdicts.has(name)) return verdicts.get(name);
-    // Mark the unit as visited, so that a dependency cycle yields no verdict instead of recursing
+    // Mark the unit as visited, so that a dependency cycle yields no decision instead of recursing
     // forever.
     verdicts.set(name, undefined);
     const after = plan.get(name)?.After ?? [];

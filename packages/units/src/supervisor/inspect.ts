@@ -26,7 +26,7 @@ export type UnitInspection = (
   /** A target without a file, which has nothing to run or wait for. */
   | { readonly kind: 'placeholder' }
   | { readonly kind: 'not-found'; readonly reason: string }
-  /** `isUnmet` is true if a user's unit is skipped because one of its Condition… options is not met. */
+  /** `isConditionUnmet` is true if a user's unit is skipped because one of its Condition… options is not met. */
   | { readonly kind: 'skipped'; readonly reason: string; readonly isUnmet?: boolean }
   | { readonly kind: 'failed'; readonly reason: string }
 ) & {

@@ -1,5 +1,5 @@
-// Orders a set of units by After= and Before=, dropping the edges that would close a cycle. Pure.
-// (systemd.unit(5))
+// Orders a set of units by After= and Before=, dropping the edges that would close a cycle. It has
+// no side effects. (systemd.unit(5))
 import type { Relations } from '../options/relations.js';
 
 /** The ordering options of one unit. */

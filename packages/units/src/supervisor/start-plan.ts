@@ -14,7 +14,7 @@ export type NodeUnitSource = {
   readonly mapping: Pick<ProcessMapping, 'specifiers' | 'isOwnServer'>;
 };
 
-/** The units that start together, each with its relations. */
+/** The units that start together, each with its dependencies. */
 type Plan = ReadonlyMap<string, Relations>;
 
 /**
@@ -94,9 +94,10 @@ export function requiredUnits({ Requires, BindsTo }: Relations): readonly string
 }
 
 /**
- * Checks whether a required `dependency` blocks a unit from starting, and returns the reason if so.
- * `result` is the outcome of the dependency's job, if it has finished. If the unit is not ordered
- * after the dependency, usually only problems in its files are detected.
+ * Returns the reason why a required `dependency` blocks a unit from starting, or undefined if it
+ * does not. `result` is the outcome of the dependency's job, if that has finished. The job is
+ * usually still pending unless the unit is ordered after it, and then only problems in the
+ * dependency's files are detected.
  */
 export function checkRequirement(
   node: NodeUnitSource,
@@ -128,7 +129,7 @@ function hasUnmetCondition(inspection: UnitInspection): boolean {
   return inspection.kind === 'skipped' && inspection.isUnmet === true;
 }
 
-/** Returns a unit's relations, with aliases resolved to the units' real names. */
+/** Returns a unit's dependencies, with aliases resolved to the units' real names. */
 export function resolveRelations({ root, mapping }: NodeUnitSource, unit: Unit): Relations {
   const relations = readRelations(unit, mapping.specifiers);
   const resolved = Object.entries(relations).map(([relation, names]) => [

@@ -16,7 +16,10 @@ import { getNodeUnitLoadInfo } from './start-plan.js';
 import type { NodeOptions } from './start-transaction.js';
 import type { UnitTable } from './unit-table.js';
 
-/** The operations that are delegated to the supervisor. Its `start` and `stop` wait for completion. */
+/**
+ * The operations that are delegated to the supervisor. Unlike those of `UnitManager`, these `start`
+ * and `stop` methods wait for completion.
+ */
 type SupervisorCommands = Pick<UnitSetup, 'command'> & {
   start(name: string): Promise<unknown>;
   stop(name: string): Promise<void>;
@@ -102,8 +105,8 @@ export class SupervisedUnits implements UnitManager {
   states(units?: readonly string[]): Promise<readonly UnitStatus[]> {
     return promiseTry(() => {
       units?.forEach(checkUnitName);
-      // Validate only the caller's names. The unit table may hold invalid ones from a cloud-config
-      // or a link, and those are listed too.
+      // Validate only the names that the caller passed. The unit table may hold invalid names from
+      // a cloud-config or a link, which must still be listed.
       return (units ?? this.#units.names()).map((unit) =>
         this.#getStatus(resolveAlias(this.#node.root, unit)),
       );

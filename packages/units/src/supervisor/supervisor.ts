@@ -21,7 +21,7 @@ import { SupervisedUnits } from './supervised-units.js';
 import { UnitTable } from './unit-table.js';
 
 export type SupervisorOptions = NodeOptions & {
-  /** Called when a unit's process becomes ready or exits. */
+  /** Called when a started unit's simplified state changes, for example from activating to active. */
   readonly onChange: (unit: string, state: UnitState['state']) => void;
 };
 
@@ -30,8 +30,8 @@ const slowJobTimeoutMs = 10_000;
 
 export class Supervisor {
   /**
-   * The supervisor as a `UnitManager`, through which the node's agents and programs use it as they
-   * would systemd.
+   * Exposes the supervisor as a `UnitManager`, so that the node's agents and programs can use it in
+   * place of systemd.
    */
   readonly manager: UnitManager;
   readonly #options: SupervisorOptions;
@@ -163,9 +163,9 @@ export class Supervisor {
   }
 
   /**
-   * Boots the node. Starts the units that the boot targets and `options` want. The units in the
-   * cloud-config's `commands` start one at a time. If a job is slow, it continues in the
-   * background, and the boot and `options.urgent` proceed without it.
+   * Boots the node by starting the units that the boot targets and `options` want. The units in the
+   * cloud-config's `commands` start one at a time. A slow job continues in the background, and then
+   * holds up neither the boot nor the `options.urgent` unit.
    */
   async boot(commands: readonly UnitCommand[] = [], options: BootOptions = {}): Promise<void> {
     this.#units.activity.reset();
@@ -280,7 +280,7 @@ export class Supervisor {
     for (const other of followUps[state]) void this.start(other);
   }
 
-  /** Returns the units with StopWhenUnneeded= that `name` depended on and that no other unit needs. */
+  /** Returns the dependencies of unit `name` that have StopWhenUnneeded= and that no other unit needs. */
   #unitsNoLongerNeeded(name: string): readonly string[] {
     const dependencyOptions = ['Requires', 'Requisite', 'BindsTo', 'Wants'] as const;
     const relations = this.#units.started.get(name)?.relations;

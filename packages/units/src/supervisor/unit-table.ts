@@ -54,8 +54,8 @@ export class UnitTable {
   }
 
   /**
-   * Returns the running units that an action on `name` propagates to. Either side can declare the
-   * link: the other unit in one of `options`, or `name` in `forwardOption`.
+   * Returns the running units that an action on unit `name` propagates to. These are the units that
+   * list `name` in one of `options`, plus the units that `name` lists in `forwardOption`.
    */
   #propagatedTo(
     name: string,

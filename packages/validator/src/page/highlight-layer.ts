@@ -9,7 +9,7 @@ const severities = ['info', 'warning', 'error'] as const;
 export class HighlightLayer {
   readonly #element: HTMLElement;
   #lines: readonly string[] = [];
-  /** The marks by line index. Lines without marks have no entry. */
+  /** The underlines by line index. Lines without underlines have no entry. */
   #marks: ReadonlyMap<number, readonly Mark[]> = new Map();
 
   constructor(element: HTMLElement) {
@@ -18,8 +18,8 @@ export class HighlightLayer {
   }
 
   /**
-   * Updates the text, redrawing only the changed lines. Those lose their marks, while other marks
-   * move with their lines.
+   * Updates the text and redraws only the changed lines. Changed lines lose their underlines, and
+   * unchanged lines keep theirs.
    */
   setText(text: string): void {
     const [oldLines, lines] = [this.#lines, text.split('\n')];

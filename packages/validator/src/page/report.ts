@@ -26,8 +26,8 @@ export function selectListed(findings: readonly ResponseFinding[]): readonly Res
 }
 
 /**
- * Selects the findings to underline in the editor: all that are listed, plus the first
- * `listedFindingsMax` even if they are identical.
+ * Selects the findings to underline in the editor: every listed finding, plus the first
+ * `listedFindingsMax` findings including duplicates.
  */
 export function selectMarked(findings: readonly ResponseFinding[]): readonly ResponseFinding[] {
   return [...new Set([...findings.slice(0, listedFindingsMax), ...selectListed(findings)])];

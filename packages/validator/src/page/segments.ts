@@ -9,8 +9,8 @@ export type Mark = StyledRange & { readonly name: Severity };
 export type Segment = { readonly text: string; readonly classNames: readonly string[] };
 
 /**
- * Matches a YAML key after any indentation and list hyphens. That prefix is captured rather than
- * matched by a lookbehind, which would be slow on long lines.
+ * Matches a YAML key, and captures the indentation and list hyphens before it. A lookbehind could
+ * skip them instead, but would be slow on long lines.
  */
 const keyPattern = /^(\s*(?:- +)*)([\w.-]+:)(?=\s|$)/;
 const highlightRules: readonly (readonly [name: string, pattern: RegExp])[] = [

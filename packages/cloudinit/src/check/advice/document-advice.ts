@@ -55,8 +55,8 @@ function adviseOnDocumentKind(root: TreeNode, source: Source): Advice[] {
 /** Reports keys that appear more than once in the same map. */
 function adviseOnDuplicateKeys(root: TreeNode): Advice[] {
   const advice: Advice[] = [];
-  // The last occurrence of each key. All maps share this table, because a file may contain
-  // thousands of maps.
+  // The last occurrence of each key. One table is reused for all YAML maps, because a file may
+  // contain thousands of them.
   const lastOccurrences = new Map<string, { map: MapNode; position: Position }>();
   const visit = (node: TreeNode): void => {
     if (node.kind === 'list') for (const item of node.items) visit(item);

@@ -99,8 +99,8 @@ function adviseOnGroups(users: readonly TreeNode[]): Advice[] {
 }
 
 /**
- * Checks every ssh_authorized_keys list, at any depth. Misplaced lists are checked too, because
- * their SSH keys would still be invalid after the list is moved.
+ * Checks the SSH keys in every ssh_authorized_keys list, at any depth. This includes lists in the
+ * wrong section, because moving such a list would not fix an invalid key.
  */
 function adviseOnNestedSshKeys(node: TreeNode): Advice[] {
   if (node.kind === 'list') return node.items.flatMap(adviseOnNestedSshKeys);

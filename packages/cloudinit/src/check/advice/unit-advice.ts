@@ -86,8 +86,8 @@ function adviseOnDropIn(unit: string, dropIn: TreeNode): Advice[] {
 }
 
 /**
- * Reports a unit that is listed twice. It is fine for one entry to give the content and another to
- * give the command.
+ * Reports a unit that is listed twice. Two entries are allowed if one has the content and the other
+ * has the command.
  */
 function adviseOnDuplicateUnit(unit: TreeNode, previous: TreeNode): Advice[] {
   const name = getText(unit, 'name');

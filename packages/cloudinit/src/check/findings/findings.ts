@@ -16,7 +16,7 @@ export type Finding = {
   readonly endColumn?: number;
   /**
    * The line number that the original coreos-cloudinit reports. It may differ from `line`, because
-   * the original either searches the text for it or counts from 0.
+   * the original finds lines by a text search, or numbers them from 0.
    */
   readonly referenceLine: number;
   readonly message: string;
@@ -33,7 +33,7 @@ export function compareByPosition(a: Finding, b: Finding): number {
 /** Up to this many identical findings are shown individually. */
 const identicalFindingsShownMax = 20;
 
-/** A finding to display. `others` holds the line numbers of the identical findings that it represents. */
+/** A finding to display. `others` holds the line numbers of the identical findings that are folded into it. */
 export type FindingGroup = { readonly finding: Finding; readonly others: readonly number[] };
 
 /**

@@ -1,4 +1,4 @@
-// The rules of the original coreos-cloudinit validator (the reference implementation).
+// The rules of the original coreos-cloudinit validator.
 import type { Rule } from './rule.js';
 
 export const referenceRules = {

@@ -5,13 +5,12 @@ export type Severity = 'error' | 'warning' | 'info';
 export type Rule = {
   readonly severity: Severity;
   /**
-   * Whether this rule's findings are reported when a node boots, and not only when a file is
-   * checked. True if the node would otherwise silently differ from what the file says. Problems
-   * with etcd cluster formation and failed units do not qualify, because a boot reports them in
-   * other ways.
+   * Whether this rule's findings are also reported when a node boots. They are always reported when
+   * a file is checked. True if the problem would otherwise go unnoticed on the node. False for
+   * failed units and etcd bootstrap problems, which a boot reports in other ways.
    */
   readonly isToldAtBoot: boolean;
   readonly title: string;
-  /** One sentence: what to do, or what happens otherwise. */
+  /** A short explanation of how to fix the problem, or of its effect. */
   readonly help: string;
 };

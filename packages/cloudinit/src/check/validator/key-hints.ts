@@ -19,8 +19,8 @@ const etcd2KeyByOldKey: ReadonlyMap<string, string> = new Map([
   ['peer_bind_addr', 'listen-peer-urls'],
 ]);
 /**
- * Keys that cloud-init supports on other Linux distributions, but CoreOS does not. Those on the
- * last line belong in `users` entries.
+ * Keys that cloud-init supports on other Linux distributions, but CoreOS does not. The keys from
+ * `expiredate` onward belong in `users` entries.
  */
 const cloudInitKeys = new Set(
   (

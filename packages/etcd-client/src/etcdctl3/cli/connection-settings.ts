@@ -7,7 +7,7 @@ import { ExitError, badArguments } from './exit-error.js';
 import type { Io } from '../../command-line/io.js';
 import type { Flags } from './flags.js';
 
-/** `name` is the endpoint as the user wrote it, which is also how it is printed. */
+/** An endpoint's URL and its `name`. The name is the endpoint as the user wrote it, and is used in output. */
 export type Endpoint = { readonly name: string; readonly url: string };
 
 export type Connection = Omit<EtcdClientOptions, 'endpoints'>;

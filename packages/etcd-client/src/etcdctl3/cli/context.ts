@@ -25,6 +25,9 @@ export type Context = Display & {
   readonly caller: Etcd3Caller;
   /** Returns a caller that uses only the given endpoint. */
   readonly callerForEndpoint: (endpoint: Endpoint) => Etcd3Caller;
-  /** The options for each call, which hold the abort signal. The caller itself applies --command-timeout. */
+  /**
+   * The options for each call, which hold the abort signal. They have no timeout, because
+   * `Etcd3Caller` applies --command-timeout itself.
+   */
   readonly callOptions: CallOptions;
 };

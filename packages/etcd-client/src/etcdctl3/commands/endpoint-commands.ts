@@ -286,8 +286,8 @@ function showAlarms({ show }: Context, response: ResponseOf<'alarm'>): void {
 }
 
 /**
- * Returns the leader's advertised client URLs. They are looked up because the endpoints that Corral
- * sets may belong to a proxy, or to members that are down.
+ * Returns the leader's advertised client URLs. The endpoints that Corral sets may not include them:
+ * those may belong to a proxy, or to members that are down.
  */
 async function leaderEndpoints({
   flags,

@@ -51,7 +51,7 @@ export async function runElect(context: Context): Promise<void> {
   });
 }
 
-/** Joins the queue of contenders for `name`, waits until it is first, runs `use`, and then leaves the queue. */
+/** Acquires the lock `name`, runs `use`, and then releases the lock by revoking its lease. */
 async function withLock(
   { caller, io }: Context,
   request: { readonly name: string; readonly value?: string; readonly ttlSeconds: number },

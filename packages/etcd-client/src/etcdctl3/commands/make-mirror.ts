@@ -1,5 +1,5 @@
-// The `make-mirror` command. It copies all keys at one revision and then replays every change, with
-// the changes of each revision in one transaction.
+// The `make-mirror` command. It copies all keys at one revision and then replays every change. The
+// changes of one revision go into one transaction, unless there are too many.
 import { toKeyRange } from '../../v3/bytes.js';
 import { Etcd3Caller } from '../../v3/caller.js';
 import type { RequestOf } from '../../v3/caller.js';
@@ -12,8 +12,8 @@ import type { Context } from '../cli/context.js';
 
 const keysPerPage = 1_000;
 /**
- * etcd's default limit on operations per transaction. One range delete can produce more changes in
- * a single revision, so they are split into batches.
+ * etcd's default limit on operations per transaction. A revision with more changes than this, such
+ * as a large range delete, is split into several transactions.
  */
 const txnOperationsMax = 128;
 const reportIntervalMs = 30_000;

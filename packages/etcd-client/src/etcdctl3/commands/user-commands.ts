@@ -46,8 +46,8 @@ async function applyAndReport<Name extends RpcName>(
 }
 
 /**
- * Returns the accounts of both APIs if the output can merge them, which only the simple format can.
- * The other formats print a v3 response.
+ * Returns the accounts of both APIs if the output format is `simple`, which can show merged
+ * results. Returns undefined for the other formats, which print a v3 response.
  */
 function bothAccountsForReading({ bothApis, format }: Context): BothAccounts | undefined {
   return format === 'simple' ? bothApis : undefined;

@@ -159,8 +159,9 @@ type LocalFile = {
 };
 
 /**
- * Reads the file that `arg` names or, for an instance without one, the template file in the same
- * directory. Returns undefined if neither exists, and an error message if the file cannot be read.
+ * Reads the file that `arg` names. If the unit is an instance and has no file of its own, reads its
+ * template from the same directory. Returns undefined if neither exists, and an error message if
+ * the file cannot be read.
  */
 async function findFile(arg: string, signal: AbortSignal): Promise<LocalFile | string | undefined> {
   const path = withUnitType(arg);

@@ -9,8 +9,8 @@ import { doneVerdict } from './wait-for-units.js';
 import type { UnitChecker, UnitObservation, Verdict } from './wait-for-units.js';
 
 /**
- * How long to wait before an unchanged "inactive" or "failed" state is believed. Machines report
- * once per second, so the effect of a start shows up with a delay.
+ * How long an "inactive" or "failed" state must last before it counts as the result of a start.
+ * Machines report once per second, so the effect of a start shows up with a delay.
  */
 const settleTimeMs = 3_000;
 /** The systemd active states of a running unit. */

@@ -6,7 +6,8 @@ import type { Context } from '../cli/context.js';
 
 /**
  * Runs ssh and resolves to its exit code. If `host` is a Corral node that runs as local processes,
- * prints an error and resolves to 1 instead, because ssh would log in to the host machine.
+ * ssh would log in to the computer that hosts the node. In that case, prints an error and resolves
+ * to 1.
  */
 export function runSsh(
   { flags, environment, stderr, runProgram }: Context,

@@ -80,8 +80,8 @@ export class App implements FastPathHandler {
   readonly #auth: AuthRoutes;
   readonly #status: StatusOptions;
   /**
-   * Whether requests may use the fast path, which skips header checks. This requires that v2 is
-   * served, and that neither CORS nor a header or URL limit is configured.
+   * Whether requests may use the fast path, which does not check headers. It is allowed only if v2
+   * is served, CORS is off, and there is no limit on headers or URLs.
    */
   readonly #allowsFastPath: boolean;
   readonly #openResponses = new Set<ServerResponse>();
@@ -137,8 +137,9 @@ export class App implements FastPathHandler {
   }
 
   /**
-   * Handles a /v2/keys request from the fast path. Returns 'pieces' if the response is streamed in
-   * chunks, or undefined if Node's HTTP server must handle the request instead.
+   * Handles a /v2/keys request from the fast path. Returns the complete response, or 'pieces' if
+   * the response is streamed instead. Returns undefined if Node's HTTP server must handle the
+   * request.
    */
   answer(
     request: FastPathRequest,
@@ -294,8 +295,8 @@ export class App implements FastPathHandler {
 }
 
 /**
- * Returns whether Go's server would accept the request as HTTP/1.x. Unlike Node, Go rejects a
- * missing version, version HTTP/2.0, and duplicate Host headers.
+ * Returns whether Go's server would accept the request as HTTP/1.x. Go is stricter than Node: it
+ * rejects a request line that has no version or says HTTP/2.0, and a request with two Host headers.
  */
 function isHttp1(request: IncomingMessage): boolean {
   if (request.httpVersionMajor !== 1) return false;

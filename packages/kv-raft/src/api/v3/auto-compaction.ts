@@ -20,7 +20,7 @@ interface Schedule {
   markCompacted(): void;
 }
 
-/** The revision history to compact. */
+/** The store whose revision history is compacted. */
 export interface History {
   /** The current revision. */
   readonly revision: number;
@@ -93,7 +93,10 @@ class PeriodicSchedule implements Schedule {
   readonly #clock: Clock;
   readonly #compactIntervalMs: number;
   readonly #samplesMax: number;
-  /** The revision at each recent check. The first sample is one period old. */
+  /**
+   * The revision that was sampled at each recent check, oldest first. Once the list is full, the
+   * oldest sample is one retention period old.
+   */
   readonly #revisions: number[];
   /**
    * The time to wait before the next compaction. It is the full retention period at first, then

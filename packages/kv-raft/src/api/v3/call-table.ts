@@ -1,6 +1,6 @@
-// The table of all v3 calls, keyed by their names in `rpcs` of @corral/etcd3. "Go to definition"
-// leads from each entry to its implementation. gRPC and the JSON gateway both serve this table, and
-// run each call through `Admission`.
+// The table of all v3 calls, keyed by their names in `rpcs` of @corral/etcd3. Each call is listed
+// explicitly, so that "Go to definition" finds its implementation. gRPC and the JSON gateway both
+// serve this table, and run each call through `Admission`.
 import type { Prng } from '@corral/kit';
 import type { Passwords } from '../../auth/passwords.js';
 import { authCalls } from './calls/auth-calls.js';

@@ -99,8 +99,8 @@ export function createGateway(
       const caller = toCaller(request);
       const result = admission.call(name, unary, message, bytes, caller);
       onClientGone(request, response, () => {
-        // The client has disconnected. Only calls that wait for other clients, such as Lock, can be
-        // canceled.
+        // The client has disconnected, so cancel the call if it has registered an `onCancel`
+        // callback. Calls that may take long, such as Lock, do that.
         if (response.writableFinished || caller.onCancel === undefined) return;
         caller.onCancel();
         response.destroy();
@@ -157,8 +157,8 @@ async function readBody(request: IncomingMessage, bytesMax: number): Promise<Buf
 }
 
 /**
- * Builds gRPC's error for an oversized message. If the body was not parsed, `size` is the JSON
- * size, because the protobuf size is unknown.
+ * Builds gRPC's error for an oversized message. `size` is normally the protobuf size. For a body
+ * that was too large to parse, it is the JSON size.
  */
 function tooLargeError(size: number, bytesMax: number): GrpcError {
   const message = `grpc: received message larger than max (${size} vs. ${bytesMax})`;

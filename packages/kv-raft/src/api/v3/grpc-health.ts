@@ -22,8 +22,8 @@ function isKnownService(request: Buffer): boolean {
 }
 
 /**
- * Creates the methods of the health service. `register` adds a Watch stream to those that are ended
- * on shutdown, and returns a function that removes it.
+ * Creates the methods of the health service. Each Watch stream is passed to `register`, so that it
+ * is ended on shutdown. `register` returns a function that unregisters the stream.
  */
 export function healthMethods(register: Watches['register']): Map<string, Method> {
   return new Map<string, Method>([

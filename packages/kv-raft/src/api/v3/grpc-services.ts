@@ -10,7 +10,8 @@ import type { Encoded, MessageEncoder } from './message-encoder.js';
 import { Outbox } from './outbox.js';
 
 type AnyRpc = Rpc<object, object>;
-// Message types are erased here. At run time, a call uses the ones that `rpcs` lists under its name.
+// These types erase the message types. At run time, each call gets the request type that `rpcs`
+// lists under its name.
 type AnyUnary = UnaryCall<object, object>;
 type AnyStream = StreamCall<object, object>;
 type NamedCalls<Call> = [RpcName, Call][];

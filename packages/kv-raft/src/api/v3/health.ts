@@ -12,7 +12,10 @@ export class Health {
   /** Checks by path, then by name. */
   readonly #checksByPath: ReadonlyMap<string, ReadonlyMap<string, Check>>;
   readonly #runs = new Counter('etcd_server_healthchecks_total');
-  /** The latest result of each check by its labels: 1 if it passed, otherwise 0. */
+  /**
+   * The latest result of each check, keyed by its metric labels. The value is 1 if the check
+   * passed, otherwise 0.
+   */
   readonly #lastResults = new Map<string, number>();
 
   constructor(member: V3Member) {

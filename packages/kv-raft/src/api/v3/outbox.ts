@@ -10,9 +10,9 @@ export class Outbox<Message> {
   #onEnd: (() => void) | undefined;
 
   /**
-   * `write` sends a message and returns false on backpressure. If it returns a promise, that
-   * settles once the message is sent. `onReady` is called when the queue has emptied, unless the
-   * last `write` returned false.
+   * `write` sends one message, and returns false on backpressure. For a large message it returns a
+   * promise, which settles once the message is sent.
+   * `onReady` is called when the queue has emptied, unless the last `write` returned false.
    */
   constructor(
     write: (message: Message) => boolean | Promise<boolean>,

@@ -57,8 +57,8 @@ export type V3ApiOptions = {
 };
 
 /**
- * Creates the v3 state machine and a factory for the API. They are separate because the member is
- * created in between: it needs the machine, and the API needs the member.
+ * Creates the v3 state machine and a factory for the API. The API cannot be created yet, because it
+ * needs the member, and the member needs the state machine.
  */
 export function prepareV3(
   options: Omit<V3ApiOptions, 'backend' | 'machine' | 'webTokens'> &
@@ -157,6 +157,7 @@ export class V3Api implements V3Service {
     };
   }
 
+  /** Takes over a new HTTP/2 connection and serves gRPC on it. */
   readonly take: V3Service['take'] = (socket, firstBytes, toNode) => {
     if (this.#isRetired) {
       // Refuse the connection, so that the client tries another member. Clients reconnect at once,
@@ -187,6 +188,7 @@ export class V3Api implements V3Service {
     return this.#connections.size + this.#metrics.activeCount;
   }
 
+  /** Starts a graceful shutdown: refuses new connections, and tells connected clients to move to another member. */
   retire(): void {
     this.#isRetired = true;
     for (const connection of this.#connections) void connection.drain();
@@ -215,9 +217,9 @@ export class V3Api implements V3Service {
 const hopByHopHeaders = new Set(['connection', 'keep-alive', 'transfer-encoding']);
 
 /**
- * Forwards a non-gRPC HTTP/2 request, such as curl sends over TLS, to Node's HTTP/1.1 server, so
- * that both protocols have the same routes. `connect` passes an in-memory connection to that
- * server.
+ * Forwards a non-gRPC HTTP/2 request to Node's HTTP/1.1 server, so that both protocols have the
+ * same routes. For example, curl sends such requests over TLS. `connect` passes an in-memory
+ * connection to the HTTP/1.1 server.
  */
 async function forwardToHttp1(
   { method, path, authority, headers, body, signal }: HttpRequest,

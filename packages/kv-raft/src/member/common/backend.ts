@@ -132,8 +132,9 @@ export interface Backend {
   /** Whether this member receives the log without voting. */
   readonly isLearner: boolean;
   /**
-   * Whether this member has applied the log that it recovered at startup. If no leader confirms the
-   * last entries within an election timeout, they are no longer waited for.
+   * Whether this member has applied the log that it recovered at startup. Also true if the
+   * committed entries are applied, and no leader has confirmed the remaining ones within an
+   * election timeout.
    */
   readonly caughtUp: boolean;
   /** Whether this member has confirmed, since it started, that its name and client URLs are published. */
@@ -163,8 +164,8 @@ export interface Backend {
   updateMember(id: string, peerUrls: readonly string[]): Promise<MemberOutcome>;
   isRemoved(id: string): boolean;
   /**
-   * Returns the time at which a peer connected. For a disconnected peer, returns `ended` if its
-   * process has exited, and `silent` if the cause is unknown.
+   * Returns the state of the connection to a peer: the time at which it connected, `ended` if its
+   * process has exited, or `silent` if it is unresponsive for an unknown reason.
    */
   linkTo(id: string): number | 'silent' | 'ended';
   /**

@@ -26,9 +26,9 @@ export function clusterId(memberIds: readonly NodeId[]): string {
 }
 
 /**
- * Computes the ID of a cluster that starts with existing data. The data is part of the hash, so
- * that members cannot connect if they started with different data or belong to the cluster that it
- * came from. Their states would never converge.
+ * Computes the ID of a cluster that starts with existing data. The data is part of the hash, so the
+ * ID differs from that of the source cluster, and from that of members that start with other data.
+ * Such members must not connect, because their states would never converge.
  */
 export function clusterIdWithData(id: string, data: Iterable<Uint8Array>): string {
   const hash = createHash('sha1').update(id);

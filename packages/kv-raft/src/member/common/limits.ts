@@ -1,9 +1,6 @@
 // Fixed limits of a member, which no flag changes.
 
-/**
- * The size of new log entries that triggers a snapshot. The threshold grows for large states: see
- * `isSnapshotDue`.
- */
+/** How many bytes of new log entries trigger a snapshot. `isSnapshotDue` raises this threshold for large states. */
 export const snapshotThresholdBytes = 64 * 1024 * 1024;
 /**
  * A state up to this size is cheap to save, so it gets a snapshot every `--snapshot-count` entries.

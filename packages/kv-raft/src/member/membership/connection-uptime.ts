@@ -1,6 +1,6 @@
-// Tracks how long each peer has been connected, by etcd's standards. This member may drop and
-// redial the connection to a paused or partitioned peer, whereas etcd would keep it open for
-// minutes. Such a gap therefore does not reset the uptime.
+// Tracks how long each peer has been connected, as etcd would count it. This member may close and
+// redial the connection to a paused or partitioned peer, whereas etcd keeps it open for minutes. So
+// such a gap does not reset the uptime.
 import type { Clock } from '@corral/kit';
 import type { NodeId } from '@corral/raft';
 import type { PeerDownReason } from '../../peer/transport.js';
@@ -16,7 +16,10 @@ export class ConnectionUptime {
   readonly #graceMs: number;
   readonly #peers = new Map<NodeId, { readonly since: number; silentSince: number }>();
 
-  /** `silenceMs` is the transport's silence timeout, which has already elapsed when it reports a peer as silent. */
+  /**
+   * `silenceMs` is the transport's silence timeout. When the transport reports a peer as silent,
+   * that much time has already passed.
+   */
   constructor(clock: Clock, silenceMs: number) {
     this.#clock = clock;
     this.#graceMs = silenceMsMax - silenceMs;

@@ -76,14 +76,14 @@ export class FeatureGate {
   }
 
   /**
-   * Returns an error message if some member does not support entries of `level`. The leader must
-   * not propose one then.
+   * Returns an error message if some member does not support entries of `level`. In that case, the
+   * leader must not propose such an entry.
    */
   checkClusterSupport(level: GatedLevel = entryLevel.v3): string | undefined {
     if (this.#requiredLevel >= level) return undefined;
     const { members, appliedTerm } = this.#options.applier;
-    // Members that have never started are ignored. But a new leader can only tell which those are
-    // once it has applied the entries of earlier terms.
+    // Members that have never started are ignored. A new leader knows which members have started
+    // only after it has applied the entries of earlier terms. Until then, it checks all members.
     const isUpToDate = appliedTerm === this.#options.term();
     const hasStarted = (id: NodeId): boolean =>
       this.#reportedLevels.has(id) || members.capabilitiesOf(id) !== undefined;

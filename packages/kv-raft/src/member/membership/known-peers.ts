@@ -1,6 +1,6 @@
-// Tracks the peers that a member connects to, and which of them have run before. The peers are the
-// members in its log and any recently removed members. A joining member also uses the seed peers
-// until its log contains its own addition.
+// Tracks the peers that this member connects to, and which of them have run before. The peers are
+// the current members and any recently removed ones. While this member is joining the cluster, they
+// also include the seed peers.
 import type { Clock, Timer } from '@corral/kit';
 import type { Entry, NodeId } from '@corral/raft';
 import type { PeerAddress } from '../../peer/transport.js';
@@ -32,9 +32,10 @@ export class KnownPeers {
   }
 
   /**
-   * Records the members that publish their URLs in `entries`, which shows that they have run
-   * before. Returns true if any is new. Runs before the entries are applied: applying needs a
-   * leader, and a member that lost its data must not vote in that election.
+   * Records each member that publishes its URLs in `entries`, which shows that it has run before.
+   * Returns true if such a member is seen for the first time.
+   * This cannot wait until the entries are applied. That may take an election, in which a member
+   * that has lost its data must not vote.
    */
   scanEntries(entries: readonly Entry[]): boolean {
     const sizeBefore = this.#publishers.size;
@@ -49,9 +50,9 @@ export class KnownPeers {
   list(): readonly PeerAddress[] {
     const { self, members, seeds } = this.#options;
     const isSelfInLog = members.get(self) !== undefined;
-    // A joining member first replays old membership entries, whose members may since have left or
-    // moved. So it also connects to the seed peers until it reaches its own addition. They can also
-    // tell it if it has been removed.
+    // A joining member first replays old membership entries, which may list members that have since
+    // left or moved. So it also connects to the seed peers, until it applies the entry that adds
+    // it. The seed peers also tell it if it has been removed.
     const peers = [...members.list(), ...(isSelfInLog ? [] : seeds)];
     const peersById = new Map(
       peers.map(({ id, peerUrls }) => {
@@ -66,8 +67,8 @@ export class KnownPeers {
   }
 
   /**
-   * Keeps the connection to a removed member open for a while, so that it receives its removal and
-   * all earlier entries. It needs them to report the outcome of its clients' requests.
+   * Keeps the connection to a removed member open for `lingerMs`, so that the member receives the
+   * log up to its removal. It needs those entries to report the outcome of its clients' requests.
    */
   onMemberRemoved(member: NodeId): void {
     const { clock, lingerMs, onLingerExpired } = this.#options;

@@ -98,8 +98,8 @@ export class MemberChanges {
     const { members, session, takeSequence, clock, schedule } = this.#options;
     const sequence = takeSequence();
     const request: ChangeRequest = { ...change, session, sequence };
-    // A removed member never returns, so reject that case locally. The leader checks everything
-    // else against the member list, because the local list may be outdated.
+    // A removed ID can never be used again, so reject it locally. The leader does all other checks
+    // against the member list, because the local list may be outdated.
     if (members.removed.has(change.id)) {
       return Promise.resolve({ ok: false, refusal: { kind: 'removed' } });
     }
@@ -223,10 +223,12 @@ export class MemberChanges {
   }
 
   /**
-   * Whether the rejection is caused by a change that this member has not applied yet. If so, it is
-   * held back until then, for two reasons:
-   * - The client must not see a member in the list after being told that it was removed.
-   * - That change may be an earlier copy of this request, in which case the request succeeded.
+   * Whether to hold back a rejection, because this member has not yet applied the change that
+   * caused it. There are two reasons to wait:
+   * - A client that is told that a member was removed must not find it in the member list
+   *   afterward.
+   * - The unapplied change may be an earlier copy of this request, in which case the request
+   *   succeeded.
    */
   #shouldDeferRejection({ request, resent }: PendingChange, rejection: MemberRejection): boolean {
     const { members } = this.#options;

@@ -36,9 +36,9 @@ export class FullDisk {
   }
 
   /**
-   * Retries the leadership transfer while the disk is full, because the last attempt may have
-   * failed or this member may have been elected since. It retries only while a write is blocked.
-   * Otherwise, if all disks were full, leadership would rotate forever.
+   * Retries the leadership transfer while the disk is full. The last attempt may have failed, or
+   * this member may have been elected since. Retries happen only while a disk write is blocked, or
+   * else leadership would rotate forever if all disks were full.
    */
   tick(): void {
     if (this.#isFull && this.#options.host.isSaving) this.#startTransfer();

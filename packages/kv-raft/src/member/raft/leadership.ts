@@ -72,8 +72,8 @@ export class Leadership {
 
 /**
  * Whether this member should campaign now, which saves a newly started cluster one election
- * timeout. That is the case once a quorum is connected and this member has the lowest ID in it. The
- * campaign starts with a pre-vote, so it cannot disrupt an existing leader.
+ * timeout. True if a quorum is connected and this member has the lowest ID among the connected
+ * voters. The campaign starts with a pre-vote, so it cannot disrupt an existing leader.
  */
 export function shouldCampaignFirst(
   self: NodeId,

@@ -25,7 +25,7 @@ import type { Transport } from '../../peer/transport.js';
 
 /** Callbacks from the Raft loop to the rest of the server. They must not throw. */
 export interface HostListener {
-  /** Called after each Raft tick, which waits for pending input. The loop runs right afterward. */
+  /** Called after each Raft tick. The loop runs right afterward. */
   onTick(): void;
   /** Called before each iteration of the loop, so that the listener can submit its batched proposals and reads. */
   beforeTurn(): void;
@@ -80,7 +80,7 @@ export class RaftHost {
   readonly #saves: SaveQueue;
   #isScheduled = false;
   #isClosed = false;
-  /** Replaced if a newer snapshot arrives during the restore. */
+  /** The snapshot that is being restored. If a newer one arrives during the restore, it replaces this one. */
   #snapshotBeingRestored: SnapshotMeta | undefined;
   /** Committed entries, which wait here while a snapshot is being restored or a long command is running. */
   readonly #toApply: (readonly Entry[])[] = [];
@@ -222,8 +222,8 @@ export class RaftHost {
     if (change !== undefined) this.#lastChangeIndex = change.index;
     if (ready.committed.length > 0) this.#toApply.push(ready.committed);
     if (!this.#isApplyScheduled) this.#apply();
-    // Reads can be reported before their index is applied, because the requesting member waits for
-    // that itself.
+    // Report each read index even if it has not been applied yet. The member that requested it
+    // waits until it is applied.
     for (const read of ready.reads) listener.onRead(read.id, read.index);
     for (const read of ready.failedReads) listener.onReadFailed(read.id);
     if (ready.wake !== undefined) this.#setWake(ready.wake.afterMs, ready.wake.token);
@@ -307,8 +307,8 @@ export class RaftHost {
     const chunks: Uint8Array[] = [];
     for await (const chunk of storage.readSnapshot(meta)) chunks.push(chunk);
     const bytes = chunks.reduce((sum, { length }) => sum + length, 0);
-    // Abandon this restore if a newer snapshot arrives, because the queued entries then belong
-    // after the newer one.
+    // Abandon this restore if a newer snapshot arrives, because the entries that wait to be applied
+    // then follow the newer snapshot.
     const isObsolete = (): boolean => this.#isClosed || this.#snapshotBeingRestored !== meta;
     if (isObsolete()) return;
     const steps = applier.restoreInParts(meta, chunks);

@@ -14,7 +14,10 @@ type Batch = {
 
 export type SaveQueueOptions = {
   readonly storage: Pick<Storage, 'save'>;
-  /** Called when every `Ready` up to the given number is durable. Their `messages` may now be sent. */
+  /**
+   * Called when every `Ready` up to `readyNumber` is durable. `messages` were waiting for that, and
+   * may now be sent.
+   */
   readonly onSaved: (readyNumber: number, messages: readonly Message[]) => void;
   readonly onFailure: (error: unknown) => void;
 };
@@ -23,8 +26,8 @@ export class SaveQueue {
   readonly #options: SaveQueueOptions;
   #next: Batch | undefined;
   /**
-   * The batch that is being written. There is only one at a time, because a second one would be
-   * nearly empty, and later entries would have to wait for both.
+   * The batch that is being written. Only one is written at a time. A second batch would be nearly
+   * empty, and later entries would have to wait for both.
    */
   #inFlight: Batch | undefined;
   #hardState: HardState | undefined;

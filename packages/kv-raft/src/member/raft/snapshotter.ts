@@ -37,8 +37,8 @@ const chunkBytes = 128 * 1024;
 
 /**
  * Whether the `entries` and `bytes` applied since the last snapshot justify a new one. The
- * thresholds grow with the size of the last snapshot (`lastBytes`), or a large store would spend
- * ever more time on snapshots.
+ * thresholds grow with the size of the last snapshot (`lastBytes`). Otherwise a large store would
+ * spend more and more time on snapshots.
  */
 export function isSnapshotDue(
   { entries, bytes, lastBytes }: { entries: number; bytes: number; lastBytes: number },
@@ -47,8 +47,9 @@ export function isSnapshotDue(
   // Limit the data in the log to half the size of the state, because the log is kept in memory and
   // read at every start.
   if (bytes > Math.max(snapshotThresholdBytes, lastBytes / 2)) return true;
-  // With the overhead per entry, the log may reach the full size of the state. Many small entries
-  // get this higher limit because a snapshot of many small keys is slower to take.
+  // Also limit the log, including the overhead of each entry, to the full size of the state. This
+  // limit applies to many small entries. It is higher because a snapshot of many small keys is
+  // slower to take.
   if (bytes + entries * entryOverheadBytes > Math.max(snapshotThresholdBytes, lastBytes))
     return true;
   return entries > snapshotCount && (lastBytes <= smallSnapshotBytes || bytes > lastBytes / 2);

@@ -12,9 +12,10 @@ type ReadIndexRequest = {
   readonly round: number;
   readonly reads: readonly Resolve[];
   /**
-   * How many of `reads` fail with this request. The rest are queued again. When reads arrive
-   * together, etcd sends a request for only the first one, so only that one can fail. Here they
-   * share a request, which is cheaper, but fail as they would in etcd.
+   * How many of `reads` fail if this request fails. The rest are queued again.
+   * When several reads arrive together, etcd sends a request for only the first, so only that read
+   * can fail. Corral sends one request for all of them, which is cheaper, and uses this count to
+   * fail the same reads as etcd.
    */
   readonly failCount: number;
   readonly startedAt: number;
@@ -30,7 +31,7 @@ export type EtcdReadsOptions = {
    * queue does not count.
    */
   readonly timeoutMs: number;
-  /** See `ReadBarrierOptions.nextRound`. */
+  /** Returns the ID for a new ReadIndex request. IDs must be unique across restarts. */
   readonly nextRound: () => number;
   readonly requestReadIndex: (round: number) => boolean;
   readonly appliedIndex: () => number;

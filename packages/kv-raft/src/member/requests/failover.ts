@@ -57,9 +57,9 @@ export function failoverTiming(failover: Failover, electionTimeoutMs: number): F
 }
 
 /**
- * How long a peer connection stays open without receiving anything. etcd has no effective timeout
- * since 3.5, and keeps a connection until the operating system closes it. So in the `etcd` mode,
- * messages to a paused or partitioned member arrive eventually.
+ * How long a peer connection stays open without receiving anything. Since 3.5, etcd keeps a
+ * connection until the operating system closes it. The `etcd` mode does the same, so messages to a
+ * paused or partitioned member can still arrive later.
  */
 export function peerSilenceTimeoutMs(failover: Failover, electionTimeoutMs: number): number {
   return failover === 'quick' ? electionTimeoutMs : silenceMsMax;
@@ -135,7 +135,7 @@ export class EtcdFailover implements FailoverPolicy {
     const { proposals, reads } = this.#dependencies;
     proposals.dropQueued();
     // Start a new session, so that the proposals that the lost leader received can still be applied
-    // much later.
+    // much later. In the same session, newer proposals would mark them as finished.
     proposals.startSession();
     reads.dropAll();
   }

@@ -22,8 +22,8 @@ type TrackedProposal = PendingProposal & {
   /** How many times the proposal was sent to a leader. */
   attempts: number;
   /**
-   * Whether a snapshot was installed after the proposal was sent. The snapshot may include it, and
-   * no result would then be reported.
+   * Whether a snapshot was installed after the proposal was sent. If the snapshot includes the
+   * proposal, this member never sees its result.
    */
   mayBeInSnapshot: boolean;
 };
@@ -36,7 +36,7 @@ export type ProposalLimits = {
    * Enables two behaviors of etcd:
    * - A proposal that was already sent may be applied after this member is removed, because other
    *   members relay it.
-   * - A proposal past its deadline times out even if its result arrives before `expire` runs, which
+   * - A result that arrives after the deadline is ignored, even if `expire` has not run yet. This
    *   happens after the process was paused.
    */
   readonly emulatesEtcd?: boolean;
@@ -78,9 +78,9 @@ export class Proposals {
   }
 
   /**
-   * Starts a new session for future proposals. Within a session, newer proposals tell the state
-   * machine to ignore older ones that are no longer pending. Switching sessions lets a proposal
-   * that timed out still be applied later.
+   * Starts a new session for future proposals. Each proposal tells the state machine to ignore the
+   * earlier proposals of its session that are no longer pending. So a timed-out proposal can still
+   * be applied later if the newer ones use another session.
    */
   startSession(): void {
     this.#session += 1;
@@ -209,8 +209,8 @@ export class Proposals {
 
   /**
    * Fails all pending proposals, once this member has applied its own removal. No leader appends
-   * its proposals after the removal, so they are known to have failed. The outcome is unknown only
-   * if a snapshot may include a proposal, or another member may relay it.
+   * proposals from a removed member, so they are known to have failed. The outcome is unknown only
+   * if a snapshot may include the proposal, or another member may relay it.
    */
   onRemoved(): void {
     this.#isRemoved = true;

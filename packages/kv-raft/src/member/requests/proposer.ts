@@ -65,8 +65,8 @@ export class Proposer {
     // no leader.
     if (this.#receivedBytes > pendingBytesMax) return;
     this.#received.push({ from, commands, isRelayed });
-    // The sender and this member each consider the other the leader. Pause until the next tick, or
-    // they would relay the commands back and forth in a tight loop.
+    // If the leader sends commands here, each member thinks that the other is the leader. Pause
+    // until the next tick, or they would relay the commands back and forth in a tight loop.
     if (relaysProposals && from === core.leader) this.#isPaused = true;
     for (const { length } of commands) this.#receivedBytes += length;
   }
@@ -130,10 +130,10 @@ export class Proposer {
   }
 
   /**
-   * Whether to hold commands back for the next batch: only while a disk write is in flight and
-   * earlier commands are uncommitted. If this disk hangs, the other members still commit, so
-   * commands keep flowing. The size limit ensures that the core still sees an overload and rejects
-   * commands.
+   * Whether to hold commands back for the next batch. They wait only while a disk write is in
+   * flight and earlier commands are uncommitted. The second condition keeps commands flowing if
+   * this disk hangs, because the other members still commit. The size limit lets the core notice an
+   * overload and reject commands.
    */
   #shouldBatch(): boolean {
     const { core, isSaving } = this.#options;

@@ -65,7 +65,7 @@ export class ReadBarrier implements ReadQueue {
   #waiting: PendingRead[] = [];
   readonly #inFlight = new Map<number, Round>();
   #confirmed: ConfirmedRound[] = [];
-  /** Reads that will never get a response, and wait only for their timeout. */
+  /** Reads that will never get a response. They stay here until they time out. */
   #lost: PendingRead[] = [];
 
   constructor(options: ReadBarrierOptions) {

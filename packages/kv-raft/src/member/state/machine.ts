@@ -30,12 +30,12 @@ export interface Machine {
    */
   accepts(data: Uint8Array): boolean;
   /**
-   * Applies a command and returns the result for the local client that waits for it. Duplicate
-   * commands are filtered out beforehand. The effect must depend only on the log. `entry.term` is
-   * the term in which a leader appended the command, and is the same on all members. Throws only if
-   * the member cannot continue.
-   * A `LongCommand` delivers its result later. Until then nothing else is applied, and readers see
-   * the previous state.
+   * Applies a command, and returns the result for the local client that waits for it. Duplicate
+   * commands are filtered out beforehand. Throws only if the member cannot continue.
+   * The effect must depend only on the log. It may use `entry.term`, which is the same on all
+   * members.
+   * A slow command can return a `LongCommand`, which delivers the result later. Until then nothing
+   * else is applied, and readers see the previous state.
    */
   apply(entry: Entry): unknown;
   /** Starts a consistent snapshot of the current state. It must not contain an empty chunk. */

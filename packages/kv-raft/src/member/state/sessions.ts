@@ -7,7 +7,10 @@
 import type { RequestId } from '../../disk/request-codec.js';
 import type { SessionsData } from '../../disk/state-snapshot.js';
 
-/** Sequence numbers below `low` are finished and ignored. `applied` holds the applied ones from `low` up. */
+/**
+ * The deduplication state of one session. Sequence numbers below `low` are finished, and commands
+ * that carry them are ignored. `applied` holds the applied sequence numbers from `low` up.
+ */
 type Session = { low: number; readonly applied: Set<number>; lastIndex: number };
 
 /**

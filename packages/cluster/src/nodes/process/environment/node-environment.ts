@@ -10,7 +10,7 @@ import type { ClusterPlan, NodePlan } from '../../../model/plan/cluster-plan.js'
 /** Marks every process of a node, so that leftovers can be found. */
 export const markVariable = 'CORRAL_NODE';
 
-/** The socket through which programs manage the node's units; `root` is the node's. Units see it at `controlSocket`. */
+/** The socket through which programs manage the node's units; `root` is the node's. Units see it at `defaultControlSocketPath`. */
 export function controlSocketOf(root: string): string {
   return join(
     dirname(root),

@@ -124,8 +124,8 @@ async function readPeerUrls(
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<readonly string[] | undefined> {
-  // As in etcd 3, the media type is compared case-insensitively only if a parameter such as ";
-  // charset=utf-8" follows it.
+  // Strip parameters such as `charset=utf-8`. As in etcd 3, the media type is lowercased only if
+  // the header has parameters.
   const header = request.headers['content-type'] ?? '';
   const semicolon = header.indexOf(';');
   const type = semicolon < 0 ? header : header.slice(0, semicolon).trim().toLowerCase();

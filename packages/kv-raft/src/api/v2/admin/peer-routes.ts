@@ -1,5 +1,6 @@
-// The HTTP routes of the peer port: /members and /version, for joining members, real etcd proxies
-// and etcdctl. A real etcd member that sends Raft messages here gets an explanatory error.
+// The HTTP routes of the peer port. Joining members, etcd's own proxies and etcdctl read /members
+// and /version here. If a real etcd member sends Raft messages to this port, it gets an error that
+// explains why they are not supported.
 import type { RequestListener } from 'node:http';
 import type { Logger } from '@corral/kit';
 import type { Backend } from '../../../member/common/backend.js';

@@ -23,7 +23,7 @@ export type ProfilingOptions = {
 };
 
 const pathPrefix = '/debug/pprof/';
-/** As in Go's net/http/pprof. */
+/** The same default as in Go's net/http/pprof. */
 const profileSecondsDefault = 30;
 const profileSecondsMax = 300;
 const sampleMicroseconds = 1_000;
@@ -38,8 +38,8 @@ cmdline               command line
 export class Profiling {
   readonly #options: ProfilingOptions;
   /**
-   * Only one profile or snapshot runs at a time: both slow the server down, and the process has a
-   * single profiler.
+   * True while a CPU profile or heap snapshot is being taken. Only one may run at a time, because
+   * they slow the server down and the process has a single profiler.
    */
   #isBusy = false;
 

@@ -1,6 +1,6 @@
 // Parses /v2/auth request bodies like Go's JSON decoder: field names are case-insensitive, null
-// means absent, and a wrong type is an error. A duplicate field is also an error, so that it is
-// never ambiguous which password applies.
+// means absent, and a wrong type is an error. Two fields whose names differ only in case are also
+// an error, because it would be unclear which one applies.
 import type { Patterns } from '../../../auth/auth-data.js';
 import type { UserRequest } from './auth-changes.js';
 
@@ -11,7 +11,10 @@ export type RoleRequest = {
   readonly revoke: Patterns;
 };
 
-/** Carries no message, because etcd reports all invalid bodies with the same one. */
+/**
+ * The request body is invalid. The error has no message, because etcd gives the same response for
+ * every invalid body.
+ */
 class InvalidBodyError extends Error {}
 
 /** Parses the body of a user request. Returns undefined if it is not JSON or has the wrong shape. */

@@ -66,7 +66,10 @@ export class AuthChanges {
     return toChangeResult(newUser, writeResult);
   }
 
-  /** Creates the user, or changes the password of an existing one. `created` tells which. */
+  /**
+   * Creates the user, or updates it if it already exists. In the result, `created` is true if the
+   * user did not exist before.
+   */
   async createOrUpdateUser(
     request: UserRequest,
   ): Promise<{ readonly created: boolean; readonly outcome: ChangeResult<User> }> {
@@ -251,8 +254,8 @@ export class AuthChanges {
   }
 
   /**
-   * Creates the auth directories and the enabled flag if they are missing. It uses etcd's order, so
-   * that the nodes get the same indexes as in etcd.
+   * Creates the auth directories and the enabled flag if they are missing. They are created in the
+   * same order as in etcd, so that they get the same indexes.
    */
   async #ensureDirectories(): Promise<WriteResult> {
     const directories = [authPrefix, usersPath, rolesPath].map((path): Command => {

@@ -95,7 +95,10 @@ function defineResource(methods: Readonly<Record<string, Handler>>): Resource {
   return { allow: Object.keys(methods).join(','), methods: new Map(Object.entries(methods)) };
 }
 
-/** Returns whether all members support auth. Those older than 2.1 do not, and would allow unauthorized requests. */
+/**
+ * Returns whether the cluster version supports auth, which was added in 2.1. An older member would
+ * let unauthorized requests through.
+ */
 function supportsAuth(clusterVersion: string | undefined): boolean {
   const [major = 0, minor = 0] = (clusterVersion ?? '0.0').split('.').map(Number);
   return major > 2 || (major === 2 && minor >= 1);

@@ -20,7 +20,10 @@ export function goJsonError(text: string): string {
   }
 }
 
-/** Each `skip` function takes a start offset and returns the offset just after the skipped text. */
+/**
+ * Skips one JSON value. Like the other `skip` functions, it takes a start offset and returns the
+ * offset just after the skipped text.
+ */
 function skipValue(text: string, start: number, depth: number): number {
   if (depth > depthMax) throw new JsonSyntaxError('exceeded max depth');
   const offset = skipWhitespace(text, start);

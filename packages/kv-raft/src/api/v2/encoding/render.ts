@@ -14,8 +14,8 @@ export function renderEvent(
 }
 
 /**
- * The cost of a listing step that produces no text, expressed as the number of characters that
- * could be rendered in the same time.
+ * Converts the listing's steps into the character budget of a chunk. A step that produces no text
+ * takes about as long as rendering this many characters.
  */
 const charactersPerStep = 16;
 
@@ -39,8 +39,9 @@ export class ListingRenderer {
   }
 
   /**
-   * Renders the next chunk, of at most `length` characters unless a single node is longer. The
-   * chunk is shorter if the listing has spent time on steps that produce no text.
+   * Renders the next chunk, which has about `length` characters at most. A single long node can
+   * exceed that. Steps that produce no text count against `length` too, so the chunk may be much
+   * shorter.
    */
   next(length: number): string {
     for (let budget = length; budget > this.#text.length;) {

@@ -16,8 +16,9 @@ import type { WatchReader } from './response-stream.js';
 
 export interface FastPathHandler {
   /**
-   * Handles a request. Returns undefined if Node's server must handle it instead, or 'pieces' if
-   * the response is streamed in chunks to the reader from `createReader`. Never throws or rejects.
+   * Handles a request. Returns the complete response, or 'pieces' if the response is streamed to
+   * the sink that `createSink` returns. Returns undefined if Node's server must handle the request
+   * instead. Never throws or rejects.
    */
   answer(
     request: FastPathRequest,
@@ -98,9 +99,9 @@ class FastPathConnection {
   /** Set while a response is being streamed. */
   #reader: SocketReader | undefined;
   /**
-   * True if the client pipelined a request after a watch, which no known client does. The socket is
-   * then not read until the watch ends, so only the idle timeout can detect a disconnect. (Node's
-   * server would keep reading.)
+   * True if the client pipelined a request after a watch. The socket is then paused until the watch
+   * ends, so only the idle timeout can detect a disconnect. Node's server would keep reading, but
+   * no known client pipelines like this.
    */
   #isBlockedByWatch = false;
   /** True once the client has half-closed the connection. */

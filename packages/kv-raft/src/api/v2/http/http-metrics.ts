@@ -24,7 +24,10 @@ const aliases: ReadonlyMap<string, readonly string[]> = new Map([
   ['process_max_fds', ['os_fd_limit']],
 ]);
 
-/** Counts requests by method and failures by method and status, and records the latency of successful requests. */
+/**
+ * Collects HTTP metrics: requests by method, failures by method and status, and the latency of
+ * successful requests.
+ */
 export class HttpMetrics {
   readonly #member: MemberMetrics | undefined;
   readonly #received = new Counter('etcd_http_received_total');

@@ -1,5 +1,5 @@
-// Enforces the optional request limits (-limit-*), which an operator can set below etcd's. The
-// default, 0, means no limit.
+// Enforces the optional request limits (-limit-*). An operator can use them to be stricter than
+// etcd. Each defaults to 0, which means no limit.
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Backend } from '../../../member/common/backend.js';
 import { sendApiError, sendMessage } from './responses.js';

@@ -1,6 +1,6 @@
-// A `WatchReader` represents the client that receives a streamed response, such as a watch or a
-// large listing. `ResponseReader` sends to it through Node's server, and `SocketReader` through the
-// fast path. Both send the same bytes.
+// A `ResponseSink` is where a streamed response, such as a watch or a large listing, is written.
+// `ServerResponseSink` writes through Node's server, and `SocketSink` writes directly to a
+// fast-path socket. Both send the same bytes.
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Writable } from 'node:stream';

@@ -65,7 +65,7 @@ const failureCauses: Readonly<Record<RequestFailure, string>> = {
   E_V3_MEMBERS: 'etcdserver: not all members serve the v3 API',
 };
 
-/** A longer body is sent with chunked encoding instead of a Content-Length. */
+/** The largest body that is sent with a Content-Length. Larger bodies use chunked encoding. */
 export const unchunkedBytesMax = 2048;
 
 export const plainTextType = 'text/plain; charset=utf-8';

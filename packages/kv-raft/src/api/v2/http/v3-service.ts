@@ -10,7 +10,7 @@ export interface V3Service {
   readonly take: Http2Handler;
   /** Called when the member starts serving clients. */
   start?(): void;
-  /** Tells clients to reconnect to another member. Calls in progress continue. */
+  /** Starts a graceful shutdown by telling clients to reconnect to another member. Calls in progress continue. */
   retire(): void;
   /** Rejects new calls, and ends those that wait for events, such as watches. */
   drain(): void;

@@ -13,8 +13,8 @@ export type KeyParams = {
   readonly prevValue: string | undefined;
   readonly prevIndex: number;
   /**
-   * The exact digits of `prevIndex` if it is not a safe integer. No real index is that large, but
-   * the error message quotes it.
+   * The digits of `prevIndex`, set only if it is too large for a JavaScript number to hold exactly.
+   * No real index is that large, but the error message must quote it correctly.
    */
   readonly prevIndexText: string | undefined;
   readonly prevExist: boolean | undefined;
@@ -51,8 +51,8 @@ export type KeyParamsResult =
   | { readonly ok: false; readonly error: ApiError };
 
 /**
- * The largest TTL, in seconds, that fits in an int64 of nanoseconds. Given a larger one, etcd makes
- * the key permanent or expires it immediately.
+ * The largest TTL in seconds. A larger one would overflow etcd's int64 of nanoseconds, and etcd
+ * would then make the key permanent or expire it immediately.
  */
 const ttlMax = 9_223_372_036n;
 const uint64Max = 18_446_744_073_709_551_615n;

@@ -233,8 +233,8 @@ async function executeWrite(
 }
 
 /**
- * Puts the exact `prevIndex` into a cause such as "[18446744073709551615 != 7]", because the store
- * rounds it to a double.
+ * Restores the exact `prevIndex` in an error cause such as "[18446744073709551615 != 7]". The store
+ * holds it as a double, which rounds very large values.
  */
 function withExactPrevIndex(cause: string, { prevIndexText }: KeyParams): string {
   if (prevIndexText === undefined) return cause;
@@ -256,8 +256,8 @@ function toCommand(
   }
   const { value } = params;
   const expiration = toExpiration(params.ttl, clock);
-  // Drop the value when creating a directory. Update and compare-and-swap apply only to files, so
-  // they always keep it.
+  // A new directory has no value, so `newNode` drops it. Update and compare-and-swap keep the
+  // value, because they apply only to files.
   const newNode = { path, value: dir ? '' : value, dir, expiration, refresh };
   const content = { path, value, dir, expiration, refresh };
   if (method === 'POST') return { kind: 'create', ...newNode, unique: true };

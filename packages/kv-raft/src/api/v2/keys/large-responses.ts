@@ -45,8 +45,8 @@ export class LargeResponses {
   }
 
   /**
-   * Creates a response that streams the rest of `listing` after `firstChunk`, unaffected by later
-   * writes. Returns undefined if too many responses are open.
+   * Creates a response that sends `firstChunk` and then streams the rest of `listing`. Later writes
+   * to the store do not affect it. Returns undefined if too many responses are open.
    */
   open(listing: Listing, renderer: ListingRenderer, firstChunk: string): LargeResponse | undefined {
     if (this.#open.size >= responsesMax) this.#evictStalled();

@@ -1,6 +1,6 @@
-// Detects client mistakes that etcd silently ignores: a body with a non-form content type, which
-// stores an empty value, and a misspelled parameter, which can make a conditional write
-// unconditional.
+// Detects two client mistakes that etcd silently ignores:
+// - A body with a non-form content type, which stores an empty value.
+// - A misspelled parameter, which can make a conditional write unconditional.
 import { nearestName, pathForLog } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import type { IncomingMessage } from 'node:http';
@@ -13,7 +13,7 @@ import type { ApiError } from '../http/responses.js';
  */
 export type KeyRequest = Pick<IncomingMessage, 'method' | 'url' | 'headers' | 'socket'>;
 
-/** Minimum time between two warnings of the same kind, because programs repeat their mistakes. */
+/** The minimum time between two warnings of the same kind. Without it, a faulty client would flood the log. */
 const logIntervalMs = 60_000;
 /** Longer parameter names are not checked for typos, because no known name is nearly that long. */
 const nameLengthMax = 32;
@@ -45,7 +45,10 @@ export class SuspiciousRequests {
     return this.#rejectOrLog(request, { code: 210, cause, index: 0, status: 415 });
   }
 
-  /** Reports the first unknown parameter. Returns an error in strict mode. */
+  /**
+   * Reports the first unknown parameter. In strict mode, returns an error. Otherwise only names
+   * that look like a typo of a known parameter are reported, in the log.
+   */
   checkParamNames(request: KeyRequest, names: Iterable<string>): ApiError | undefined {
     let comparedCount = 0;
     for (const name of names) {

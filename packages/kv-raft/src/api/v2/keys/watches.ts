@@ -22,8 +22,8 @@ type OpenWatch = {
    */
   pending: (Event | undefined)[];
   /**
-   * How many of the pending events were replayed from the history. They take no extra memory,
-   * because the history holds them too.
+   * The number of pending events that were replayed from the store's event history. They take no
+   * extra memory, because the history also holds them.
    */
   historyCount: number;
   /** Estimated size of the pending events that did not come from the history. */
@@ -46,7 +46,7 @@ export type WatchesOptions = {
   readonly clock: Clock;
   /** Maximum number of concurrent watches; 0 means no limit. */
   readonly openMax: number;
-  /** Runs a slice after pending I/O has been processed. Default: `setImmediate`. */
+  /** Schedules the next flush to run after pending I/O has been processed. Default: `setImmediate`. */
   readonly defer?: ((run: () => void) => void) | undefined;
   /** Called for each new watch. */
   readonly onOpen: () => void;
@@ -66,7 +66,7 @@ export class Watches {
     this.#defer = options.defer ?? setImmediate;
   }
 
-  /** Starts a watch that streams to `reader`. Returns an error response if the watch cannot be started. */
+  /** Starts a watch that streams to `sink`. Returns an error response if the watch cannot be started. */
   open(reader: WatchReader, path: string, params: KeyParams): BufferedResponse | undefined {
     const { recursive, stream, waitIndex: sinceIndex } = params;
     const { backend, openMax, onOpen } = this.#options;
@@ -105,8 +105,9 @@ export class Watches {
   }
 
   /**
-   * Ends all watches, so that clients reconnect and resume by index. Pending events are sent first,
-   * because a client takes an empty response to mean that nothing happened up to its X-Etcd-Index.
+   * Ends all watches, so that clients reconnect and resume by index. Pending events are sent first.
+   * Otherwise a client would get an empty response, and conclude that nothing happened up to the
+   * X-Etcd-Index header.
    */
   close(): void {
     this.#ready.clear();

@@ -29,7 +29,7 @@ export class Callers {
    */
   readonly #commonNames = new WeakMap<Socket, string | undefined>();
 
-  /** If `webTokens` is given, simple tokens are not accepted. */
+  /** If `jwtProvider` is given, simple tokens are not accepted. */
   constructor(auth: AuthStore, tokens: Tokens, log: LogProgress, webTokens?: WebTokens) {
     this.#auth = auth;
     this.#tokens = tokens;
@@ -85,8 +85,9 @@ export class Callers {
   }
 
   /**
-   * If the caller's token is so new that this member has not applied it yet, returns a promise that
-   * resolves once it has caught up. This happens when another member issued the token.
+   * Returns a promise that resolves once this member has applied the caller's login, or undefined
+   * if there is no need to wait. Waiting is necessary when another member has just issued the
+   * token.
    */
   waitForToken(caller: Caller): Promise<void> | undefined {
     const token = this.#auth.enabled ? tokenOf(caller) : undefined;

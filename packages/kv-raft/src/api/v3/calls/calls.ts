@@ -4,9 +4,10 @@ import type { Rpc, RpcName, Sparse, rpcs } from '@corral/etcd3';
 import type { Caller } from './callers.js';
 
 /**
- * Handles a unary call. It returns the response directly if possible, which is faster than a
- * promise, and fails with a `GrpcError`. `bytes` is the encoded request, for proposing to Raft.
- * That buffer may be reused after the handler returns.
+ * Handles a unary call, or fails with a `GrpcError`. If possible, it returns the response directly,
+ * which is faster than a promise.
+ * `bytes` is the encoded request, for proposing to Raft. Its buffer may be reused after the handler
+ * returns.
  */
 export type UnaryCall<Request, Response> = (
   request: Request,

@@ -24,8 +24,8 @@ export function clusterCalls(member: V3Member) {
     return { ...listResponse(), member: toMemberEntry(outcome.member) };
   };
   /**
-   * Requires root. It catches up with the leader first, because a lagging member may not know that
-   * a permission was revoked.
+   * Throws unless the caller is root. A read barrier comes first, because a lagging member may not
+   * know that a permission was revoked.
    */
   const requireRoot = async (caller: Caller): Promise<void> => {
     await member.catchUp();

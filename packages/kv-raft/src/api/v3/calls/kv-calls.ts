@@ -48,8 +48,8 @@ export function kvCalls(member: V3Member) {
       };
       if (request.serializable) return read();
       const barrier = member.catchUp();
-      // Only a read of several keys can be canceled. For a single key, tracking cancellation would
-      // cost more than the read.
+      // Cancellation is tracked only for a read of several keys. For a single key, tracking it
+      // would cost more than the read itself.
       return request.rangeEnd === ''
         ? barrier.then(read)
         : scheduler.runBehind(barrier, read, caller);
@@ -94,8 +94,8 @@ export function kvCalls(member: V3Member) {
 }
 
 /**
- * Runs `authorize` when the first step of a read runs. A read may be queued, and must be checked
- * against the permissions in effect when it sees the data.
+ * Delays `authorize` until the first step of a read runs. The read may wait in a queue first, and
+ * must be checked against the permissions that apply when it actually reads the data.
  */
 function* withAuthorization<Value>(authorize: () => void, steps: Generator<undefined, Value>) {
   authorize();

@@ -26,7 +26,7 @@ export class LeaderRequester {
   readonly #clock: Clock;
   readonly #electionMs: number;
   readonly #shutdown = new AbortController();
-  /** The leader at the most recent check, and when this member first saw it as the leader. */
+  /** The leader that was seen at the most recent check, and the time when it was first seen. */
   #observedLeader: { readonly leader: string | undefined; readonly since: number };
 
   constructor(backend: Backend, clock: Clock, electionMs: number) {
@@ -96,8 +96,8 @@ export class LeaderRequester {
   }
 
   /**
-   * True if the leader's process has exited, or if it is reachable and no longer the leader. An
-   * unresponsive leader does not count as lost.
+   * Returns whether `leader` can no longer serve the request: its process has exited, or it is
+   * reachable but has stepped down. An unresponsive leader does not count as lost.
    */
   #isLost(leader: string): boolean {
     const backend = this.#backend;

@@ -70,7 +70,10 @@ export class LeaseManager {
     });
   }
 
-  /** Registers a client to be notified when this member stops. Returns a function that unregisters it. */
+  /**
+   * Registers a keep-alive stream, so that it is failed when this member stops in the 'quick'
+   * failover mode. Returns a function that unregisters it.
+   */
   register(client: Pick<StreamClient<never>, 'fail'>): () => void {
     return this.#clients.register(client);
   }

@@ -17,8 +17,8 @@ export function requireNoCorruption({ machine: { alarms } }: V3Member): void {
 }
 
 /**
- * Throws if the store has no room for `bytes` more bytes, and raises the NOSPACE alarm. A request
- * that needs 0 bytes is exempt from the quota.
+ * Throws if the store has no room for `bytes` more bytes, and in that case also raises the NOSPACE
+ * alarm. A request that needs 0 bytes is exempt from the quota.
  */
 export function requireSpace(member: V3Member, bytes: number): void {
   const { alarms } = member.machine;

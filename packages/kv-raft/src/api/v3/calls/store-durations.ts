@@ -97,8 +97,8 @@ export class StoreTimes {
   }
 
   /**
-   * Records a range read. The histogram measures only the read, but the check for slow requests
-   * also includes the time spent waiting for it to start.
+   * Records a range read. The histogram measures only the read itself, from `startedAt`. The check
+   * for slow requests measures from `requestedAt`, so it includes the wait before the read.
    */
   recordRange(isSuccess: boolean, requestedAt: number, startedAt: number): void {
     const now = this.#clock.now();

@@ -19,8 +19,8 @@ import type { V3Machine } from '../machine/v3-machine.js';
 const emptyDatabaseBytes = 20_480;
 const retryIntervalMs = 50;
 /**
- * How long a proposal is retried until all members have announced v3 support. A request waits about
- * as long for a leader.
+ * How long to retry a proposal while some members have not yet announced v3 support. This is about
+ * as long as a request waits for a leader.
  */
 const capabilityTimeoutMs = 5_000;
 
@@ -91,8 +91,8 @@ export class V3Member {
   }
 
   /**
-   * Proposes a command that requires root. The sender is always included, because auth may already
-   * be enabled without this member knowing it.
+   * Proposes a command that requires root. The command always names its sender, even if auth seems
+   * disabled, because this member may not know yet that auth has been enabled.
    */
   async proposeAsAdmin<Response>(
     type: number,

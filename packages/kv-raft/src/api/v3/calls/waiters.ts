@@ -8,16 +8,16 @@ export class Waiters {
   readonly #waiters = new Set<Waiter>();
   #finalError: GrpcError | undefined;
 
-  /** Returns a function that unregisters the waiter. */
+  /** Registers a call. Returns a function that unregisters it. */
   register(waiter: Waiter): () => void {
     this.#waiters.add(waiter);
-    // Fail a waiter that registers during shutdown. This is common, because clients reopen a lost
+    // Fail a call that registers during shutdown. This is common, because clients reopen a lost
     // stream immediately.
     if (this.#finalError !== undefined) queueMicrotask(() => this.#fail(waiter));
     return () => this.#waiters.delete(waiter);
   }
 
-  /** Fails the current waiters only. Use `close` to fail future ones as well. */
+  /** Fails only the calls that are registered now. Use `close` to fail future ones as well. */
   failAll(error: GrpcError): void {
     for (const waiter of this.#waiters) waiter.fail(error);
   }

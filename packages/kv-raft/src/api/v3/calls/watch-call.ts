@@ -1,5 +1,6 @@
 // One Watch stream, which multiplexes many watches. Under backpressure its watchers are paused, and
-// they later catch up from the history, so a slow client costs no memory.
+// they later catch up from the history. This keeps new events from piling up in memory for a slow
+// client.
 import type { WatchCreateRequest, WatchRequest, WatchResponse } from '@corral/etcd3';
 import { GrpcError } from '@corral/grpc';
 import { checkWatch } from '@corral/mvcc';
@@ -174,9 +175,9 @@ export class WatchStream implements OpenStream<WatchRequest> {
   }
 
   /**
-   * Returns whether the store has reached the watch's start revision. Until then, no progress
-   * notification may be sent: the client may have come from a member that is further ahead, and
-   * would be set back.
+   * Returns whether the store has reached the watch's start revision. Until then, the watch must
+   * get no progress notification. Its client may have come from a member that is further ahead, and
+   * the notification would move it back to an older revision.
    */
   #hasReachedStart({ request }: Watch): boolean {
     return this.#member.machine.store.revision >= request.startRevision;

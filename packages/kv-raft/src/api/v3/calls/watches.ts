@@ -80,8 +80,8 @@ export class Watches {
     const { backend } = this.#member;
     // Like etcd, keep watches open without a leader. `LeaderMonitor` ends those that require one.
     if (backend.failover === 'etcd') return;
-    // Avoid the message "no leader", on which Go clients give up. On any other message, they
-    // reconnect to another member.
+    // The message must not be "no leader", because Go clients give up on that one. On any other
+    // message, they reconnect to another member.
     if (backend.raft.leaderlessMs > this.#leaderlessMs && backend.members().length > 1) {
       this.#waiters.failAll(new GrpcError(grpcStatus.unavailable, 'etcdserver: lost the leader'));
     }

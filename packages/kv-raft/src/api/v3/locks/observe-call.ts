@@ -57,8 +57,9 @@ export class ObserveStream implements OpenStream<{ readonly name: string }> {
   }
 
   /**
-   * Starts watching the election's keys. If the watcher falls behind, as after a snapshot is
-   * installed, it is restarted without catching up, because only the current leader matters.
+   * Starts watching the election's keys. If the watcher falls behind, for example after a snapshot
+   * is installed, a new one replaces it. The missed events are skipped, because only the current
+   * leader matters.
    */
   #watch(): void {
     this.#watcher?.close();

@@ -28,8 +28,8 @@ export function lockCalls({ member, kv }: QueueDependencies, queue: Queue) {
 
 export function electionCalls({ kv }: QueueDependencies, queue: Queue) {
   /**
-   * Updates a candidate's value. Fails if its key no longer exists, which means that it is neither
-   * leading nor waiting.
+   * Updates a candidate's value. Fails if the candidate's key no longer exists, because the
+   * candidate has then left the election.
    */
   const proclaim = async ({ key, rev, lease }: LeaderKey, value: string, caller: Caller) => {
     const requestPut = { key, value, lease, prevKv: false, ignoreValue: false, ignoreLease: false };
@@ -73,9 +73,9 @@ export function electionCalls({ kv }: QueueDependencies, queue: Queue) {
 const preservedCodes: ReadonlySet<number> = new Set([grpcStatus.cancelled, grpcStatus.unavailable]);
 
 /**
- * Wraps the calls so that their errors have the code Unknown, as in etcd, which implements them
- * with its client library and loses the codes. Canceled and Unavailable (which tells a client to
- * retry) are kept.
+ * Wraps the calls so that their errors get the gRPC code Unknown. This imitates etcd, which
+ * implements these calls with its client library and loses the original codes. Two codes are kept:
+ * Canceled, and Unavailable, which tells a client to retry.
  */
 function withUnknownCodes<Wrapped extends UnaryCalls>(calls: Wrapped): Wrapped {
   const wrapped = Object.entries(calls).map(([name, call]) => {

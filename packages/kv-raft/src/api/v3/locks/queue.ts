@@ -31,8 +31,8 @@ export class Queue {
   }
 
   /**
-   * Adds the client to the queue, unless it already has an entry, which then keeps its value. The
-   * transaction also reads the queue, so that a client needs read permission to enter it.
+   * Adds the client to the queue. If the client is already queued, its entry and value stay
+   * unchanged. The transaction also reads the queue, so that joining requires read permission.
    */
   async enter(name: string, requestedLease: bigint, value: string, caller: Caller) {
     const lease = requestedLease === 0n ? await this.#grantLease(caller) : requestedLease;
@@ -49,8 +49,8 @@ export class Queue {
     );
     const [existing, leader] = txn.responses.map(({ responseRange }) => responseRange?.kvs[0]);
     const rev = existing?.createRevision ?? txn.header.revision;
-    // If the client already holds the lock, it skips waiting, so that canceling this call cannot
-    // release the lock.
+    // If the client already held the lock before this call, it skips the wait. Canceling a wait
+    // removes the entry, which would release the lock.
     const isHeld = existing !== undefined && leader?.key === key;
     return { entry: { key, rev, lease }, existing, isHeld, header: txn.header };
   }

@@ -17,8 +17,8 @@ export const commandType = {
   /** Payload: the IDs of the renewed leases. */
   leaseRenew: 7,
   /**
-   * Payload: the term in which the leader found the leases expired, the last log index that it had
-   * applied, and the lease IDs.
+   * Payload: the leader's term when it found the expired leases, then its last applied log index,
+   * then the lease IDs.
    */
   leaseExpire: 8,
   alarm: 9,

@@ -1,5 +1,5 @@
 // Tracks lease expiry times on this member's clock. Renewals go through the log, so a new leader
-// knows the remaining TTLs. Only the leader acts on them.
+// knows the remaining TTLs. Only the leader revokes expired leases.
 import type { Clock } from '@corral/kit';
 import type { Lease } from '@corral/mvcc';
 

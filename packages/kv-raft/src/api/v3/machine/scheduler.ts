@@ -10,7 +10,10 @@ export class Scheduler {
   readonly #defer: (run: () => void) => void;
   readonly #onFinished: () => void;
   readonly #queue: (() => void)[] = [];
-  /** True if a long task has already started in this event-loop iteration. Further tasks must then queue. */
+  /**
+   * True if a long task has started and the scheduler has not run a queued step since. Further
+   * tasks must then queue.
+   */
   #hasStartedWork = false;
 
   /** `defer` runs a function after pending I/O has been processed. */

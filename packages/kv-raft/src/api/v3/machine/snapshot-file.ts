@@ -12,9 +12,10 @@ type Content = Omit<DatabaseContent, 'progress'> & {
 };
 
 /**
- * Builds an etcd database file from the store. `progress` is the applied position in the Raft log,
- * and `pause` yields to the event loop. `members` is needed for a member's data directory, but not
- * for a snapshot.
+ * Builds an etcd database file from the store.
+ * - `progress` is the last applied entry of the Raft log.
+ * - `pause` yields to the event loop.
+ * - `members` is needed for a data directory, but not for a snapshot.
  */
 export async function buildDatabaseFile(
   machine: Pick<V3Machine, 'store' | 'auth' | 'scheduler'>,

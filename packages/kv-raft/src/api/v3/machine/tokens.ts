@@ -1,5 +1,6 @@
-// The simple tokens of logged-in users, which are replicated through the Raft log. As in etcd,
-// expiry is local: each member drops a token that has not been used on that member for the TTL.
+// The simple tokens of logged-in users, which are replicated through the Raft log. As in etcd, each
+// member expires tokens on its own: it drops a token that it has not seen for the length of the
+// TTL.
 import type { Clock } from '@corral/kit';
 
 /** The default of `--auth-token-ttl`. */

@@ -1,5 +1,6 @@
 // The v3 state machine, which applies commands from the log to the MVCC store. Commands are
-// validated before they are proposed. One that still cannot be decoded is a no-op on every member.
+// validated before they are proposed. If a logged command still cannot be decoded, every member
+// treats it as a no-op.
 import {
   WireError,
   compactionRequest,
@@ -153,8 +154,8 @@ export class V3Machine implements Machine {
     { index, term }: Entry,
   ): MachineResult | ApplySteps {
     const { store, access } = this;
-    // Compaction and alarm commands require root, unless they have no sender, which means that a
-    // member proposed them itself. A client's command of these types always has a sender.
+    // Compaction and alarm commands from a client always have a sender, who must be root. Those
+    // without a sender were proposed by a member itself, and need no check.
     const checkAdmin = () => (isAnonymous ? undefined : this.auth.refusalOfRoot(requester));
     this.#lastAppliedIndex = index;
     switch (type) {
@@ -193,7 +194,8 @@ export class V3Machine implements Machine {
         const [proposalTerm, leaderAppliedIndex = 0n, ...ids] = decodeNumbers(bytes);
         // Ignore an expiry from a deposed leader, which may have missed later renewals.
         if (proposalTerm !== BigInt(term)) return noOpResult;
-        // Keep the leases whose renewal the leader had not applied yet when it proposed the expiry.
+        // Do not revoke a lease that was renewed after `leaderAppliedIndex`. The leader did not
+        // know of that renewal when it proposed the expiry.
         return this.#revoke(
           ids.filter((id) => (store.lease(id)?.renewedAt ?? 0) <= leaderAppliedIndex),
         );

@@ -94,7 +94,7 @@ class WebSocketSession {
   readonly #socket: Socket;
   readonly #gatewayRequest: ClientRequest;
   readonly #frames = new FrameReader();
-  /** Finds the end of the request, if the call takes only one. */
+  /** Finds the end of the JSON request. It is set only for calls that take a single request. */
   readonly #requestEnd: JsonValueScanner | undefined;
 
   constructor(socket: Socket, gatewayRequest: ClientRequest, isSingleRequest: boolean) {
